@@ -1,5 +1,8 @@
-//! Causal consistency and PRAM of registers, given from which write each read has its value: claims that orders have no cycle
-//! (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017, section 5: the bad patterns).
+//! Causal consistency and PRAM for registers, given the reads-from relation.
+//!
+//! Each model reduces to the absence of *bad patterns*, such as a cycle in an order (Bouajjani,
+//! Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017, section 5). Names such as
+//! CyclicCO are the paper's.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -7,20 +10,21 @@ use alloc::vec::Vec;
 use super::registers::{Orders, Registers, Sources, topological};
 use super::search::{Budget, Exhausted};
 
-/// The causal past of each operation, itself included: how many of the first operations of each session are in it. The causal
-/// order is the smallest that contains session order and, for each read, that its source comes first. So the past has with each
-/// operation all earlier ones of its session.
+/// The causal past of each operation, including the operation itself, as a vector clock.
+///
+/// The causal order is the transitive closure of session order and reads-from. A causal past
+/// therefore contains a prefix of each session, and the clock stores the lengths of the prefixes.
 struct Pasts {
     order: Vec<usize>,
     of: Vec<Vec<usize>>,
-    /// Where in its session each operation is.
+    /// Each operation's index within its session.
     number: Vec<usize>,
 }
 
-/// So many numbers take as much room as a step of a search.
+/// The number of stored integers that cost one step of the budget.
 const NUMBERS_EACH_STEP: usize = 4;
 
-/// Session order and sources, as pairs.
+/// The edges of session order and of the reads-from relation.
 fn causes(registers: &Registers, sources: &Sources) -> Vec<(usize, usize)> {
     let ops = registers.ops.iter().enumerate();
     let mut edges: Vec<(usize, usize)> = ops
@@ -70,15 +74,15 @@ impl Pasts {
         Ok(Some(Self { order, of, number }))
     }
 
-    /// Whether an operation is in the past of another, or is that.
+    /// Whether `op` is in the causal past of `past_of`, which includes `past_of` itself.
     fn has(&self, registers: &Registers, past_of: usize, op: usize) -> bool {
         self.number[op] < self.of[past_of][registers.ops[op].session]
     }
 }
 
-/// For each register, session and number of operations, the last write to the register among the session's first operations.
+/// An index for finding the last write to a register in a prefix of a session.
 struct LastWrites {
-    /// By register and session: the writes, with their numbers in the session.
+    /// Indexed by register, then by session. Each pair is (index within the session, write).
     writes: Vec<Vec<Vec<(usize, usize)>>>,
 }
 
@@ -96,7 +100,7 @@ impl LastWrites {
         Self { writes }
     }
 
-    /// The last write to the register in each session, before these numbers.
+    /// For each session `s`, the last write to `object` among its first `numbers[s]` operations.
     fn before<'a>(&'a self, object: usize, numbers: &'a [usize]) -> impl Iterator<Item = usize> {
         let sessions = self.writes[object].iter().zip(numbers);
         sessions.filter_map(|(writes, end)| {
@@ -106,8 +110,10 @@ impl LastWrites {
     }
 }
 
-/// The causal order, if the sources are those of a causally consistent history: no read of an initial value has a write in its
-/// past (WriteCOInitRead), and between no read and its source another write comes (WriteCORead).
+/// Returns the causal order if the history is causally consistent with these sources.
+///
+/// A read of the initial value must have no write to its register in its past (WriteCOInitRead). No
+/// write to the register may lie between a read and its source (WriteCORead).
 fn causal_order(
     registers: &Registers,
     sources: &Sources,
@@ -119,7 +125,7 @@ fn causal_order(
     let last = LastWrites::new(registers);
     for read in registers.reads() {
         for write in last.before(registers.ops[read].object, &pasts.of[read]) {
-            // The last of each session has the largest past.
+            // Checking each session's last write suffices, because it has the largest past.
             let is_between = match sources[read] {
                 None => true,
                 Some(source) => write != source && pasts.has(registers, write, source),
@@ -132,7 +138,7 @@ fn causal_order(
     Ok(Some((pasts, last)))
 }
 
-/// Causal consistency: the causal order.
+/// Checks causal consistency. The witness is a total order that extends the causal order.
 pub(super) fn causal(
     registers: &Registers,
     sources: &Sources,
@@ -142,9 +148,11 @@ pub(super) fn causal(
     Ok(order.map(|(pasts, _)| vec![pasts.order]))
 }
 
-/// Causal convergence: an order of all operations, in which each read finds the last write of its causal past.
+/// Checks causal convergence. The witness is a total order in which each read returns the last
+/// write in its causal past.
 ///
-/// Beside the causal order, each other write in a read's past comes before its source (CyclicCF).
+/// The order extends the causal order. It also places a read's source after every other write to
+/// the same register in the read's past (CyclicCF).
 pub(super) fn convergence(
     registers: &Registers,
     sources: &Sources,
@@ -167,7 +175,8 @@ pub(super) fn convergence(
     Ok(topological(registers.ops.len(), &edges).map(|order| vec![order]))
 }
 
-/// Causal memory: for each session an order of its causal past, in which its reads find the last write.
+/// Checks causal memory. The witness for each session is an order of its causal past in which each
+/// of its reads returns the latest write.
 pub(super) fn memory(
     registers: &Registers,
     sources: &Sources,
@@ -189,7 +198,8 @@ pub(super) fn memory(
     orders.collect()
 }
 
-/// PRAM: for each session an order of its operations and of all writes, in which its reads find the last write.
+/// Checks PRAM. The witness for each session is an order of its operations and all writes, in which
+/// each of its reads returns the latest write.
 pub(super) fn pram(
     registers: &Registers,
     sources: &Sources,
@@ -221,8 +231,8 @@ pub(super) fn pram(
     Ok(Some(orders))
 }
 
-/// An order of all operations, which extends `edges`, and in which the reads of a session find the last write
-/// (WriteHBInitRead, CyclicHB).
+/// Finds a total order that extends `edges`, in which each read of `session` returns the latest
+/// write (WriteHBInitRead, CyclicHB).
 fn as_seen(
     registers: &Registers,
     sources: &Sources,
@@ -235,7 +245,7 @@ fn as_seen(
     let Some((mut order, before)) = forced(registers, sources, &reads, edges, budget)? else {
         return Ok(None);
     };
-    // Before each read comes what must, and no more.
+    // Place an operation before a read only if the partial order requires it.
     let first_read = |op: usize| {
         let is_after = |read: &usize| *read == op || before.has(*read, op);
         reads.iter().position(is_after).unwrap_or(usize::MAX)
@@ -244,11 +254,13 @@ fn as_seen(
     Ok(Some(order))
 }
 
-/// The partial order that all orders share which extend `edges`, and in which these reads find the last write; and one order that
-/// extends it. `None` if it has a cycle. By `edges`, the writes of each session are in session order.
+/// Extends `edges` with the constraints that must hold if each of `reads` returns the latest write.
+/// Returns a topological order and the transitive closure, or `None` if the constraints conflict.
+/// `edges` must already order the writes of each session.
 ///
-/// A write that comes before a read of another one comes before that one, too, and a write that comes after the source of a
-/// read comes after the read; this is repeated until nothing is added (Gibbons, Korach: *Testing Shared Memories*, SIAM J.
+/// Two rules apply to the other writes to a read's register. A write that precedes the read also
+/// precedes the read's source. A write that follows the source also follows the read. The rules are
+/// applied until a fixed point is reached (Gibbons, Korach: *Testing Shared Memories*, SIAM J.
 /// Comput. 26(4), 1997).
 fn forced(
     registers: &Registers,
@@ -270,7 +282,8 @@ fn forced(
         for read in reads {
             let source = sources[*read];
             for writes in &writes[registers.ops[*read].object] {
-                // Of each session, the last write before the read, and the first one after its source.
+                // In each session, only the last write before the read and the first write after
+                // the read's source need an edge.
                 let end = writes.partition_point(|(_, write)| before.has(*read, *write));
                 let last = writes[..end]
                     .iter()
@@ -298,7 +311,8 @@ fn forced(
     }
 }
 
-/// The partial order that all orders share which explain all reads; `None` if it has a cycle.
+/// A partial order that every sequentially consistent order must extend, or `None` if its
+/// constraints conflict.
 pub(super) fn forced_in_one_order(
     registers: &Registers,
     sources: &Sources,
@@ -310,7 +324,7 @@ pub(super) fn forced_in_one_order(
     Ok(forced.map(|(_, before)| before))
 }
 
-/// A partial order: for each operation the set of those before it, as bits.
+/// A partial order, stored as one bit set of predecessors per operation.
 pub(super) struct Ancestors {
     words: usize,
     bits: Vec<u64>,

@@ -1,7 +1,8 @@
-//! Causal consistency of objects that are no registers: a search for a causal order.
+//! Causal consistency for objects other than registers, by searching for a causal order.
 //!
-//! The operations are taken in an order that extends the causal one, each with a causal past among those before it. Of registers
-//! it is known from which write a read has its value, and nothing has to be searched for.
+//! The search places the operations one at a time, and chooses each operation's causal past from
+//! those already placed. Registers do not need this search, because their reads-from relation
+//! determines the causal order.
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -14,18 +15,19 @@ use super::search::{Budget, Exhausted};
 use super::specification::{Call, Specification};
 use super::verdict::{Explanation, Finding, WrongPart};
 
-/// The orders of an operation's causal past that may explain it.
+/// Which responses an order of an operation's causal past must explain.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Explained {
-    /// Any order explains its response.
+    /// Causal consistency: some order explains the operation's response.
     Alone,
-    /// Any order explains its response, and those of all earlier operations of its session.
+    /// Causal memory: some order explains the operation's response and all earlier responses of its
+    /// session.
     WithSession,
-    /// The order that is the same for all operations explains its response.
+    /// Causal convergence: a single order, shared by all operations, explains the response.
     InOneOrder,
 }
 
-/// A set of operations, by their places.
+/// A bit set of operation indices.
 type Places = u64;
 
 struct Search<'a, S: Specification> {
@@ -34,19 +36,18 @@ struct Search<'a, S: Specification> {
     explained: Explained,
     /// The object of each operation, numbered from 0.
     objects: Vec<usize>,
-    /// The operations that change something.
     writes: Places,
     /// The operations that returned.
     returned: Places,
-    /// The earlier operations of each one's session.
+    /// Each operation's predecessors in session order.
     earlier: Vec<Places>,
-    /// The causal past of each operation that was taken.
+    /// The causal past of each placed operation.
     pasts: Vec<Places>,
-    /// The operations that were taken.
+    /// The operations placed so far.
     order: Vec<usize>,
 }
 
-/// Judges a history of few operations; of more than 64 nothing is found out.
+/// Checks a history of at most 64 operations. A longer history yields [`Exhausted`].
 pub(super) fn find<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -84,7 +85,6 @@ pub(super) fn find<S: Specification>(
     }))
 }
 
-/// The places in a set.
 fn bits(places: Places) -> impl Iterator<Item = usize> {
     (0..Places::BITS as usize).filter(move |place| places >> place & 1 == 1)
 }
@@ -128,7 +128,8 @@ impl<'a, S: Specification> Search<'a, S> {
         }
     }
 
-    /// Takes all operations that returned, and those of the others that are needed, behind the ones that were taken.
+    /// Tries to extend the order of the `taken` operations to all completed operations. Operations
+    /// with an unknown outcome are optional.
     fn take_all(&mut self, taken: Places, budget: &mut Budget) -> Result<bool, Exhausted> {
         if self.returned & !taken == 0 {
             return Ok(true);
@@ -139,12 +140,13 @@ impl<'a, S: Specification> Search<'a, S> {
                 continue;
             }
             let least = bits(earlier).fold(earlier, |past, other| past | self.pasts[other]);
-            // A read of another session is in the past only if a write behind it is.
+            // Only writes are chosen. Another session's read enters the past through a write that
+            // follows it.
             let others = taken & self.writes & !least;
             let mut added: Places = 0;
             loop {
                 let past = bits(added).fold(least | added, |past, other| past | self.pasts[other]);
-                // Each past once, and each causal order in one of the orders that extend it.
+                // Skip duplicate pasts, and permutations that give the same causal order.
                 let is_new = past & others == added && !self.is_taken_late(place, past);
                 budget.spend()?;
                 if is_new && self.explanation(place, past, budget)?.is_some() {
@@ -165,14 +167,16 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(false)
     }
 
-    /// Whether an operation could as well be taken before the last one, and has a lower place: then that is tried, too.
+    /// Whether the operation is independent of the last placed one and has a lower index. The
+    /// search also tries the two in index order, so it can skip this order.
     fn is_taken_late(&self, place: usize, past: Places) -> bool {
         let last = self.order.last();
         self.explained != Explained::InOneOrder
             && last.is_some_and(|last| place < *last && past >> last & 1 == 0)
     }
 
-    /// An order of an operation's causal past, and then that, which explains what has to be explained.
+    /// Finds an order of `past`, followed by the operation at `place`, that explains the responses
+    /// required by [`Explained`].
     fn explanation(
         &self,
         place: usize,
@@ -204,17 +208,17 @@ struct Linearization<'a, 'b, S: Specification> {
     search: &'a Search<'b, S>,
     last: usize,
     past: Places,
-    /// The operations whose response counts.
+    /// The operations whose responses must be explained.
     asked: Places,
     /// The state of each object.
     states: Vec<S::State>,
-    /// What was left in vain, with the states of all objects.
+    /// The visited configurations: the remaining operations and the states of all objects.
     tried: HashSet<(Places, Vec<S::State>)>,
     order: Vec<usize>,
 }
 
 impl<S: Specification> Linearization<'_, '_, S> {
-    /// Puts the operations that are left in order, and then the last one.
+    /// Tries to append the operations in `left` in some legal order, followed by `self.last`.
     fn put_in_order(&mut self, left: Places, budget: &mut Budget) -> Result<bool, Exhausted> {
         let search = self.search;
         if left == 0 {
@@ -243,7 +247,7 @@ impl<S: Specification> Linearization<'_, '_, S> {
         Ok(false)
     }
 
-    /// Puts an operation in order, if it may take effect: the state of its object before.
+    /// Appends the operation if it is legal, and returns its object's previous state.
     fn put(&mut self, place: usize, budget: &mut Budget) -> Result<Option<S::State>, Exhausted> {
         let search = self.search;
         let call = search.operations[place];

@@ -1,8 +1,10 @@
-//! The four session guarantees of registers, given from which write each read has its value (Terry, Demers, Petersen,
-//! Spreitzer, Theimer, Welch: *Session Guarantees for Weakly Consistent Replicated Data*, PDIS 1994, section 3).
+//! The four session guarantees for registers, given the reads-from relation (Terry, Demers,
+//! Petersen, Spreitzer, Theimer, Welch: *Session Guarantees for Weakly Consistent Replicated Data*,
+//! PDIS 1994, section 3).
 //!
-//! The set of visible writes of each read is the smallest that has its source and that the guarantee allows: a larger one asks
-//! for more. Then the arbitration must order the visible writes of a read's register before its source.
+//! Each read is given the smallest set of visible writes that contains its source and satisfies the
+//! guarantee, because a larger set would only add constraints. The arbitration order must then
+//! place the source after all other visible writes to the same register.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -37,7 +39,7 @@ pub enum Arbitration {
     OfAll,
 }
 
-/// The arbitrations, one for all sessions or one for each, if the guarantee holds.
+/// Returns the arbitration orders if the guarantee holds: one shared order, or one per session.
 pub(super) fn arbitrations(
     guarantee: Guarantee,
     arbitration: Arbitration,
@@ -75,7 +77,8 @@ pub(super) fn arbitrations(
     orders.collect()
 }
 
-/// The visible writes of each read; `None` if a read of an initial value has one to its register, or a later one of its session.
+/// The visible writes of each read. Returns `None` if a read sees a later write of its own session,
+/// or returns the initial value although it sees a write to its register.
 fn visible(
     guarantee: Guarantee,
     registers: &Registers,
@@ -83,7 +86,7 @@ fn visible(
     budget: &mut Budget,
 ) -> Result<Option<Vec<Vec<usize>>>, Exhausted> {
     let mut visible = vec![Vec::new(); registers.ops.len()];
-    // The read for which an operation was looked at last.
+    // For each operation, the last read whose traversal visited it.
     let mut looked_at_for = vec![None; registers.ops.len()];
     let is_write = |op: &usize| registers.ops[*op].is_write;
     for read in registers.reads() {
@@ -93,7 +96,7 @@ fn visible(
             Guarantee::MonotonicReads => {
                 set.extend(registers.earlier(read).filter_map(|op| sources[op]));
             }
-            // What is visible with a write.
+            // Add the transitive dependencies of the source.
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => {
                 let mut place = 0;
                 while let Some(write) = set.get(place).copied() {
@@ -128,7 +131,7 @@ fn visible(
     Ok(Some(visible))
 }
 
-/// The pairs of writes, earlier first, that the guarantee orders in every arbitration, whichever reads that is for.
+/// The pairs of writes (earlier, later) that the guarantee imposes on every arbitration order.
 fn always_ordered(
     guarantee: Guarantee,
     registers: &Registers,
@@ -146,7 +149,8 @@ fn always_ordered(
                 edges.extend(earlier.map(|earlier| (earlier, write)));
             }
         }
-        // What else was visible to a read comes before its source, by the same rule.
+        // Sources suffice, because the same rule orders a read's other visible writes before its
+        // source.
         Guarantee::WritesFollowReads => {
             for write in writes {
                 for read in registers.earlier(write) {

@@ -1,18 +1,18 @@
-//! A history: what sessions requested of objects, and how they were answered, in real-time order.
+//! Histories: the invocations and responses of operations, in real-time order.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use thiserror::Error;
 
-/// A moment in real time. A history compares moments only: one operation precedes another if it returned at an earlier
-/// moment than the other was invoked. Operations of which neither precedes the other overlap.
+/// A point in real time. One operation precedes another if it returned strictly before the other
+/// was invoked. Two operations overlap if neither precedes the other.
 pub type Moment = u64;
 
 /// A sequential client: its next operation is invoked after the last one has returned.
 pub type Session = u32;
 
-/// A named thing that operations are about: a register, a key of a map, a queue.
+/// The id of an object, such as a register, a key of a map, or a queue.
 pub type Object = u32;
 
 /// One operation: a request, and the response that it was given.
@@ -20,7 +20,7 @@ pub type Object = u32;
 pub struct Operation<Q, A> {
     /// The session that invoked it.
     pub session: Session,
-    /// The object that it is about.
+    /// The object that it accesses.
     pub object: Object,
     /// When it was invoked.
     pub invoked: Moment,
@@ -41,28 +41,29 @@ impl<Q, A> Operation<Q, A> {
     }
 }
 
-/// The operations of all sessions, by the moment of their invocation.
+/// The operations of all sessions, sorted by invocation time.
 ///
-/// Moments are counted in *phases*: a new one begins when an operation is invoked after another has returned in the
-/// present one. So the moments are as few as the order allows (Fishburn: *Interval Orders and Interval Graphs*, 1985,
-/// section 2), and two histories are equal if the same operations precede the same others: a model may keep a history in
-/// its state. (The phase that only a forgotten operation began stays: see [`History::fail`].)
+/// Time is logical, and advances only when an invocation follows a response. A history therefore
+/// uses the fewest timestamps that represent its precedence order (Fishburn: *Interval Orders and
+/// Interval Graphs*, 1985, section 2). Histories with the same operations and the same precedence
+/// order are equal, so a model can keep a history in its state. The exception is [`History::fail`],
+/// which removes an operation without turning back the time.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct History<Q, A> {
     operations: Vec<Operation<Q, A>>,
-    /// Where in `operations` the pending operation of a session is.
+    /// The index in `operations` of each session's pending operation.
     pending: BTreeMap<Session, usize>,
     phase: Moment,
     has_return: bool,
 }
 
-/// An event that cannot follow what the history has so far.
+/// An event that would make the history ill-formed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Error)]
 pub enum HistoryError {
     /// The session has invoked an operation that has not returned.
     #[error("session {0} already has a pending operation")]
     IsPending(Session),
-    /// The session has no operation that could return.
+    /// The session has no pending operation.
     #[error("session {0} has no pending operation")]
     IsIdle(Session),
 }
@@ -84,7 +85,7 @@ impl<Q, A> History<Q, A> {
         Self::default()
     }
 
-    /// The operations, by the moment of their invocation; those of one moment by session.
+    /// The operations, sorted by invocation time and then by session.
     pub fn operations(&self) -> &[Operation<Q, A>] {
         &self.operations
     }
@@ -112,7 +113,7 @@ impl<Q, A> History<Q, A> {
             self.phase += 1;
             self.has_return = false;
         }
-        // Operations that begin at one moment have no order among them: by session, so that equal histories are equal.
+        // Sort simultaneous invocations by session, so that equivalent histories compare equal.
         let later = self.operations.iter().rev();
         let later = later
             .take_while(|other| other.invoked == self.phase && other.session > session)
@@ -142,7 +143,7 @@ impl<Q, A> History<Q, A> {
     ///
     /// # Errors
     ///
-    /// If the session has none.
+    /// If the session has no pending operation.
     pub fn respond(&mut self, session: Session, response: A) -> Result<(), HistoryError> {
         let place = self.end(session)?;
         self.operations[place].returned = Some(self.phase);
@@ -151,11 +152,11 @@ impl<Q, A> History<Q, A> {
         Ok(())
     }
 
-    /// The session learns that its pending operation has had no effect and will have none: the history forgets it.
+    /// Removes the session's pending operation, which is known to have failed without effect.
     ///
     /// # Errors
     ///
-    /// If the session has none.
+    /// If the session has no pending operation.
     pub fn fail(&mut self, session: Session) -> Result<(), HistoryError> {
         let place = self.end(session)?;
         self.operations.remove(place);
@@ -165,11 +166,12 @@ impl<Q, A> History<Q, A> {
         Ok(())
     }
 
-    /// The session gives up its pending operation, whose outcome stays unknown, and may invoke another.
+    /// Abandons the session's pending operation, so that the session may invoke another. The
+    /// outcome stays unknown.
     ///
     /// # Errors
     ///
-    /// If the session has none.
+    /// If the session has no pending operation.
     pub fn give_up(&mut self, session: Session) -> Result<(), HistoryError> {
         self.end(session).map(|_| ())
     }

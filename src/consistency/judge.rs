@@ -13,17 +13,19 @@ use super::search::Budget;
 use super::specification::{Call, Specification};
 use super::verdict::{Finding, Stop, Verdict};
 
-/// The model is about registers that are read and written, and nothing else.
+/// The model applies only to reads and writes of registers, but the history has other operations.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 #[error("{} applies only to reads and writes of registers", .0.name())]
 pub struct Inapplicable(pub Consistency);
 
-/// Whether a history satisfies a model, without a reason, which costs more than the answer; `None` if the budget, for each
-/// object or for all, was too small.
+/// Whether a history satisfies a model, or `None` if the budget runs out. This is cheaper than
+/// [`judge`], because it does not minimise violations.
+///
+/// The budget applies to each object if the model is local, and otherwise to the whole history.
 ///
 /// # Errors
 ///
-/// If the model is not about such operations.
+/// If the model does not apply to these operations.
 pub fn satisfies<S: Specification>(
     consistency: Consistency,
     specification: &S,
@@ -43,7 +45,7 @@ pub fn satisfies<S: Specification>(
     Ok(holds)
 }
 
-/// The places of the operations that are judged together: of each object, or of all.
+/// Groups the operation indices by object if the model is local. Otherwise they form one group.
 fn parts<Q, A>(
     consistency: Consistency,
     operations: &[Operation<Q, A>],
@@ -56,13 +58,15 @@ fn parts<Q, A>(
     parts
 }
 
-/// Judges a history by a model: each object, with this budget for each, if the model is local;
-/// otherwise all objects together, under `None`. Minimising a violation may take twice the budget
-/// in addition. A history without operations has no verdicts.
+/// Checks a history against a model, and returns verdicts with evidence.
+///
+/// If the model is local, each object has its own verdict and its own `budget`. Otherwise there is
+/// one verdict, under the key `None`. Minimising a violation may take twice the budget in addition.
+/// An empty history has no verdicts.
 ///
 /// # Errors
 ///
-/// If the model is not about such operations.
+/// If the model does not apply to these operations.
 pub fn judge<S: Specification>(
     consistency: Consistency,
     specification: &S,

@@ -1,4 +1,4 @@
-//! How stale the reads of a history are: the least member of a family of models that it satisfies.
+//! Measures staleness: the smallest Δ or k for which a history is Δ-atomic or k-atomic.
 
 use core::num::NonZeroU32;
 
@@ -11,11 +11,11 @@ use super::specification::{Call, Specification};
 /// How stale the reads of a history are.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Least<T> {
-    /// The least member of the family that holds.
+    /// The smallest Δ or k for which the model holds.
     Is(T),
-    /// None holds: something was read that was not written, or not yet.
+    /// The model holds for no Δ or k, for example because a read returned an unwritten value.
     None,
-    /// The budget was too small for a member.
+    /// One of the checks ran out of budget.
     Undecided,
 }
 
@@ -24,7 +24,7 @@ pub enum Least<T> {
 ///
 /// # Errors
 ///
-/// If the model is not about such operations.
+/// If the model does not apply to these operations.
 pub fn least_delta<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -42,13 +42,13 @@ pub fn least_delta<S: Specification>(
 ///
 /// # Errors
 ///
-/// If the model is not about such operations.
+/// If the model does not apply to these operations.
 pub fn least_k<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
     budget: Budget,
 ) -> Result<Least<u64>, Inapplicable> {
-    // With all values that are ever written, and the first one, no read is too old.
+    // This k covers every write and the initial value, so no read can be too stale.
     let most = u32::try_from(operations.len() + 1).unwrap_or(u32::MAX);
     least(1, most.into(), |k| {
         let k = u32::try_from(k).ok().and_then(NonZeroU32::new);
@@ -57,14 +57,13 @@ pub fn least_k<S: Specification>(
     })
 }
 
-/// The least number from `from` to `to` for which a condition holds. If the condition holds for a number, it must hold for all
-/// above.
+/// The smallest number in `from..=to` that satisfies `holds`, which must be monotonic.
 fn least(
     from: u64,
     to: u64,
     holds: impl Fn(u64) -> Result<Option<bool>, Inapplicable>,
 ) -> Result<Least<u64>, Inapplicable> {
-    // Small ones first: a large one may be much harder to decide, and is seldom needed.
+    // Exponential search, because large bounds can be much harder to decide and are rarely needed.
     let (mut low, mut step) = (from, 1);
     let mut high = loop {
         let tried = from.saturating_add(step - 1).min(to);

@@ -1,8 +1,8 @@
 //! Linearizability: each operation takes effect at one moment between its invocation and its return (Herlihy, Wing:
 //! *Linearizability: A Correctness Condition for Concurrent Objects*, TOPLAS 12(3), 1990).
 //!
-//! It is local (theorem 1 there): a history is linearizable if and only if it is so for each object. So objects are judged
-//! one by one.
+//! Linearizability is local (their theorem 1): a history is linearizable if and only if each
+//! object's subhistory is. Objects are therefore checked separately.
 //!
 //! Registers with unique values (`zones`) and grow-only sets (`sets`) need no search. The search
 //! omits a register's writes that have an unknown outcome and that no operation can have observed.
@@ -17,7 +17,7 @@ use super::specification::{Access, Call, Specification, access};
 use super::verdict::{Explanation, Finding, WrongPart};
 use super::zones::{self, Zones};
 
-/// Judges the operations of one object.
+/// Checks the operations of one object.
 pub(super) fn find<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -47,16 +47,18 @@ pub(super) fn find<S: Specification>(
     })
 }
 
-/// The places of the operations without those writes to a register whose outcome is unknown and that nobody can have seen: no
-/// read returned their value, no swap compared with it, and no swap found another value than it expected while it may have been
-/// there. If an order explains the history, so it does without them: until the next write, nothing depends on them. A swap
-/// stays, since its failure and its success are both unseen.
+/// The indices of the operations that the search must consider.
+///
+/// For a register, this omits reads with an unknown outcome, and unobserved writes with an unknown
+/// outcome. A write is unobserved if, after its invocation, no read returned its value, no swap
+/// expected its value, and no swap failed. No response depends on such a write, so a linearization
+/// stays valid without it. Swaps with an unknown outcome are always kept.
 pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Vec<usize> {
     let all = || (0..operations.len()).collect();
     if specification.as_register().is_none() {
         return all();
     }
-    // When each value was last asked for, and when a swap last failed.
+    // When each value was last read or expected, and when a swap last failed.
     let mut last_seen: HashMap<&S::Value, Moment> = HashMap::new();
     let mut last_failed: Option<Moment> = None;
     for call in operations {
@@ -73,7 +75,7 @@ pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>])
             }
             Some(Access::FailedSwap { .. }) => last_failed = last_failed.max(Some(returned)),
             Some(Access::Write(_) | Access::Unread) => {}
-            // What it finds is not known.
+            // This operation may have observed any value.
             None => return all(),
         }
     }

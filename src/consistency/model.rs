@@ -100,7 +100,7 @@ impl Consistency {
         Safe(Agreement::OnWrites),
     ];
 
-    /// The name, in lower case; that of its family, of a member of one.
+    /// The model's name in lower case. It omits the parameter Δ or k.
     pub fn name(self) -> &'static str {
         use {Agreement as Ag, Arbitration as Ar, Guarantee as G};
         match self {
@@ -128,7 +128,8 @@ impl Consistency {
         }
     }
 
-    /// Whether the model is about reads and writes of registers only. The others judge histories of any object.
+    /// Whether the model applies only to reads and writes of registers. The other models apply to
+    /// any object.
     pub fn is_of_registers(self) -> bool {
         match self {
             Linearizable | Sequential | Causal | CausalConvergence | CausalMemory | Pram
@@ -137,9 +138,9 @@ impl Consistency {
         }
     }
 
-    /// The models that are weaker by an arrow of the lattice: their histories are all of this one's and more, and no model is
-    /// between, members of families left aside. Of [`Consistency::ConsistentPrefix`] this is meant of objects whose reads see
-    /// several registers.
+    /// The models directly below this one in the lattice, ignoring Δ-atomicity and k-atomicity. The
+    /// position of [`Consistency::ConsistentPrefix`] assumes objects whose reads see several
+    /// registers.
     pub fn weaker(self) -> Vec<Self> {
         use Arbitration::{OfAll, OfEach};
         use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
@@ -171,12 +172,12 @@ impl Consistency {
             }
             Safe(Agreement::OnWrites) => vec![Safe(Agreement::None)],
             Safe(Agreement::None) => Vec::new(),
-            // The next member of the family, of which there is no last: none is among all models.
+            // Each family is an infinite chain of ever weaker models, so the lattice omits it.
             DeltaAtomic(_) | KAtomic(_) => Vec::new(),
         }
     }
 
-    /// Whether every history of this model is one of the other: the other is weaker, or the same.
+    /// Whether `other` is this model or lies below it in the lattice of [`Consistency::weaker`].
     pub fn implies(self, other: Self) -> bool {
         self == other
             || self

@@ -1,11 +1,13 @@
-//! Models that ask for an order of operations which extends an order of chains: sequential consistency, PRAM and consistent
-//! prefix.
+//! Sequential consistency, PRAM and consistent prefix. Each requires a legal interleaving of
+//! *chains*, which are sequences of operations such as sessions.
 //!
-//! The search is that of linearizability, with other candidates: the first operation of each chain that is not in order. What
-//! was tried is known by how far each chain is in order, and the state of each object.
+//! The search backtracks like the linearizability search, but its candidates are the first unplaced
+//! operation of each chain. It memoises the position in each chain together with the state of each
+//! object.
 //!
-//! For sequential consistency of registers whose values are written once, the search begins with the partial order that all
-//! explanations share: it is cheap to find, and leaves few choices.
+//! For sequential consistency of registers with unique values, the search first computes a partial
+//! order that every legal interleaving must extend. That order is cheap to find and leaves few
+//! choices.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec;
@@ -24,35 +26,35 @@ use super::verdict::{Explanation, Finding, WrongPart};
 /// An operation of a chain.
 #[derive(Clone, Debug)]
 struct Link {
-    /// Its place in the list that is searched.
+    /// The operation's index in the searched list.
     place: usize,
-    /// It follows so many of the first operations of other chains.
+    /// Pairs (chain, n): this operation must follow the first n operations of that chain.
     after: Vec<(usize, usize)>,
-    /// Whether its response counts: in PRAM, that of another session's does not.
+    /// Whether the response must be explained. PRAM ignores the responses of other sessions.
     is_explained: bool,
 }
 
-/// Operations that follow one another.
+/// Operations that must keep their relative order.
 #[derive(Clone, Debug)]
 struct Chain {
     links: Vec<Link>,
-    /// Whether they have to be in the order.
+    /// Whether the interleaving must include this chain.
     is_required: bool,
 }
 
-/// Of which operations there is an order.
+/// The requirements on the order that a search looks for.
 #[derive(Clone, Copy)]
 struct Asked<'a> {
-    /// Operations that are left out.
+    /// Selects the operations to include.
     is_there: &'a dyn Fn(usize) -> bool,
-    /// Operations whose response counts.
+    /// Selects the operations whose responses must be explained.
     is_explained: &'a dyn Fn(usize) -> bool,
     /// Whether operations whose outcome is unknown have to be in the order.
     unknown_are_required: bool,
 }
 
 impl Asked<'_> {
-    /// An order that explains all responses, with or without each operation whose outcome is unknown.
+    /// All responses must be explained. Operations with an unknown outcome are optional.
     const ALL: Self = Self {
         is_there: &|_| true,
         is_explained: &|_| true,
@@ -60,8 +62,8 @@ impl Asked<'_> {
     };
 }
 
-/// A chain for each session: what it invokes follows what has returned. An operation whose outcome is unknown is a chain of its
-/// own: it may take effect much later.
+/// Builds one chain of completed operations per session. An operation with an unknown outcome forms
+/// its own chain, because it may take effect after later operations of its session.
 fn chains<S: Specification>(operations: &[&Call<S>], asked: Asked<'_>) -> Vec<Chain> {
     let mut sessions: BTreeMap<Session, usize> = BTreeMap::new();
     let mut chains: Vec<Chain> = Vec::new();
@@ -107,7 +109,7 @@ pub(super) fn sequential<S: Specification>(
     operations: &[&Call<S>],
     budget: &mut Budget,
 ) -> Result<Finding, Exhausted> {
-    // What is linearizable is sequentially consistent, and objects are judged by that one by one.
+    // Try linearizability first. It implies sequential consistency, and can be checked per object.
     let by_object = budget.attempt(4, |budget| linearization(specification, operations, budget));
     if let Some(Some(order)) = by_object {
         return Ok(finding(Some(vec![order])));
@@ -118,7 +120,7 @@ pub(super) fn sequential<S: Specification>(
                 let places = registers.places(0..registers.ops.len());
                 let seen: Vec<&Call<S>> = places.iter().map(|place| operations[*place]).collect();
                 let mut chains = chains::<S>(&seen, Asked::ALL);
-                // Too much work for a long history. The search works without it.
+                // The partial order is only an optimisation, so skip it if it costs too much.
                 let forced = budget.attempt(4, |budget| {
                     budget.spend_all(seen.len() * chains.len())?;
                     causal::forced_in_one_order(registers, sources, budget)
@@ -174,7 +176,8 @@ fn linearization<S: Specification>(
         else {
             return Ok(None);
         };
-        // Each takes effect as soon as it is invoked and those before it have taken effect.
+        // Use the earliest linearization point: the operation's invocation or its predecessor's
+        // point, whichever is later.
         let mut moment = 0;
         for place in explanation.orders.into_iter().flatten() {
             let place = places[place];
@@ -188,9 +191,10 @@ fn linearization<S: Specification>(
     ))
 }
 
-/// PRAM: for each session an order of its operations and of all other sessions' writes.
+/// Checks PRAM. Each session needs a legal order of its own operations and all other writes.
 ///
-/// Which of the operations happened whose outcome is unknown is the same for all sessions: every choice is tried.
+/// All sessions must agree on which writes with an unknown outcome took effect, so the search tries
+/// every subset of those writes.
 pub(super) fn pram<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -222,7 +226,7 @@ pub(super) fn pram<S: Specification>(
         if orders.len() == sessions.len() {
             return Ok(finding(Some(orders)));
         }
-        // The next choice, as a binary number.
+        // Advance to the next subset by incrementing `happened` as a binary counter.
         budget.spend()?;
         let mut digits = unknown.iter();
         let turns = digits.position(|place| !happened[*place]);
@@ -236,7 +240,8 @@ pub(super) fn pram<S: Specification>(
     }
 }
 
-/// Consistent prefix: one order of all writes that extends session order, and each read somewhere in it.
+/// Checks consistent prefix. One order of all writes must extend session order, and each read must
+/// be legal at some position in that order.
 pub(super) fn consistent_prefix<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -274,12 +279,12 @@ fn finding(orders: Option<Vec<Vec<usize>>>) -> Finding {
     }
 }
 
-/// A step that an attempt has taken: the next operation of a chain.
+/// An entry of the backtracking stack: the search placed the next operation of `chain`.
 struct Step {
     chain: usize,
-    /// The number of its object's state before.
+    /// The id of the object's previous state.
     before: u32,
-    /// Whether something else could have been done instead.
+    /// Whether backtracking must try alternatives to this step.
     is_choice: bool,
 }
 
@@ -287,7 +292,7 @@ struct Search<'a, S: Specification> {
     specification: &'a S,
     operations: &'a [&'a Call<S>],
     chains: Vec<Chain>,
-    /// How many operations of each chain are in order.
+    /// The number of placed operations in each chain.
     done: Vec<usize>,
     /// The object of each operation, numbered from 0.
     objects: Vec<usize>,
@@ -295,15 +300,15 @@ struct Search<'a, S: Specification> {
     at: Vec<u32>,
     states: Vec<S::State>,
     ids: HashMap<S::State, u32>,
-    /// The operations in order, and the state of each object, as bits.
+    /// A fingerprint of the set of placed operations and the states of all objects.
     known_by: u128,
     tried: HashSet<u128>,
     steps: Vec<Step>,
-    /// How many required operations are not in order.
+    /// The number of required operations that are not yet placed.
     missing: usize,
 }
 
-/// An order of the operations of the chains, without some of those that are not required; `None` if there is none.
+/// Finds a legal interleaving of the chains, if one exists. It may omit optional chains.
 fn search<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -357,7 +362,7 @@ impl<'a, S: Specification> Search<'a, S> {
         }
     }
 
-    /// The next operation of a chain, if all that it follows is in order.
+    /// The chain's next operation, if all its predecessors are placed.
     fn next(&self, chain: usize) -> Option<&Link> {
         let link = self.chains[chain].links.get(self.done[chain])?;
         let mut after = link.after.iter();
@@ -366,7 +371,7 @@ impl<'a, S: Specification> Search<'a, S> {
             .then_some(link)
     }
 
-    /// The state of its object after an operation, if that may take effect.
+    /// The object's state after the operation, or `None` if the operation is illegal now.
     fn after(&self, link: &Link) -> Option<S::State> {
         let call = self.operations[link.place];
         let response = call.response.as_ref().filter(|_| link.is_explained);
@@ -379,12 +384,13 @@ impl<'a, S: Specification> Search<'a, S> {
         self.objects[self.chains[chain].links[self.done[chain]].place]
     }
 
-    /// The state of that object.
+    /// The current state of the object that the chain's next operation accesses.
     fn state_of(&self, chain: usize) -> u32 {
         self.at[self.object_of(chain)]
     }
 
-    /// A chain whose next operation only reads, and returned what it finds now: whatever else can come next can come after it.
+    /// Finds a chain whose next operation is a completed read that is legal now. Placing the read
+    /// changes no state, so the search need not try alternatives.
     fn read_that_is_due(&self) -> Option<usize> {
         (0..self.chains.len()).find(|chain| {
             self.next(*chain).is_some_and(|link| {
@@ -396,7 +402,8 @@ impl<'a, S: Specification> Search<'a, S> {
         })
     }
 
-    /// Takes the next operation of a chain, from this chain on, that may take effect and was not tried so before.
+    /// Places the first legal operation that leads to an unvisited configuration, trying the chains
+    /// from index `from`. Returns whether there was one.
     fn next_choice(&mut self, from: usize, budget: &mut Budget) -> Result<bool, Exhausted> {
         for chain in from..self.chains.len() {
             let after = self.next(chain).and_then(|link| self.after(link));
@@ -430,11 +437,11 @@ impl<'a, S: Specification> Search<'a, S> {
         id
     }
 
-    /// The bits that change if the chain's next operation leaves its object in this state.
+    /// The XOR difference in the fingerprint if the chain's next operation leads to `state`.
     fn difference(&self, chain: usize, state: u32) -> u128 {
         let place = self.chains[chain].links[self.done[chain]].place;
         let object = self.objects[place];
-        // Behind the numbers of all operations.
+        // The offset keeps the marks of states distinct from the marks of operations.
         let of_state =
             |state: u32| mark(self.operations.len() + self.at.len() * state as usize + object);
         mark(place) ^ of_state(self.at[object]) ^ of_state(state)
@@ -453,7 +460,7 @@ impl<'a, S: Specification> Search<'a, S> {
         self.missing -= usize::from(self.chains[chain].is_required);
     }
 
-    /// Takes back the last step that was a choice, and all after it: its chain.
+    /// Backtracks to just before the most recent choice, and returns the chain that was chosen.
     fn take_back(&mut self) -> Option<usize> {
         while let Some(Step {
             chain,

@@ -31,12 +31,12 @@ pub(super) fn find<S: Specification>(
             operations,
             budget,
         )?),
-        // Without registers, by a search.
+        // Objects other than registers need a search.
         Pram => match Registers::new(specification, operations) {
             Some(registers) => Ok(registers.find(budget, causal::pram)?),
             None => Ok(orders::pram(specification, operations, budget)?),
         },
-        // Without registers, by a search.
+        // Objects other than registers need a search.
         Causal | CausalConvergence | CausalMemory => {
             let Some(registers) = Registers::new(specification, operations) else {
                 let explained = match consistency {

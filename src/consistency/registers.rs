@@ -1,8 +1,10 @@
-//! Histories of registers that are read and written only, their values as numbers.
+//! Histories of read/write registers, with values interned as integers.
 //!
-//! Where each value is written once, a read tells from which write it has its value, and consistency models become claims that
-//! some order has no cycle. Otherwise each read has a choice among the writes of its value, and a history satisfies a model if
-//! it does so for some choice: registers copy values and do not look at them (Bouajjani et al. 2017, section 4).
+//! A read's *source* is the write that it reads from. If each value is written once, the sources
+//! are known, and a consistency model reduces to the acyclicity of some order. Otherwise any write
+//! of the same value may be the source, and the history satisfies a model if it does for some
+//! choice of sources. This is valid because registers are data independent (Bouajjani et al. 2017,
+//! section 4).
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -15,7 +17,7 @@ use super::search::{Budget, Exhausted};
 use super::specification::{Access, Call, Specification, access};
 use super::verdict::{Explanation, Finding, WrongPart};
 
-/// A value, as a number. [`INITIAL`] is the value that registers hold at first.
+/// An interned value. [`INITIAL`] stands for the registers' initial value.
 pub(super) type Value = u32;
 
 pub(super) const INITIAL: Value = 0;
@@ -23,19 +25,19 @@ pub(super) const INITIAL: Value = 0;
 /// An operation of a register.
 #[derive(Clone, Debug)]
 pub(super) struct Op {
-    /// Its session, numbered from 0. A write whose outcome is unknown has one of its own: it may take effect much later than
-    /// what its client does next.
+    /// The session, numbered from 0. A write with an unknown outcome gets its own session, because
+    /// it may take effect after its client's later operations.
     pub session: usize,
-    /// Its client.
+    /// The session in the original history.
     client: Session,
-    /// The operation that it follows immediately in session order.
+    /// The immediate predecessor in session order.
     pub follows: Option<usize>,
     /// Its register, numbered from 0.
     pub object: usize,
     pub is_write: bool,
     pub value: Value,
     pub invoked: Moment,
-    /// `None` if the outcome is unknown, which is of writes only.
+    /// `None` for a write with an unknown outcome.
     pub returned: Option<Moment>,
 }
 
@@ -51,23 +53,24 @@ impl Op {
 #[derive(Clone, Debug)]
 pub(super) struct Registers {
     pub ops: Vec<Op>,
-    /// The place of each operation in the history.
+    /// Each operation's index in the original history.
     places: Vec<usize>,
-    /// The operations of each session, in session order: that of the client's operations that returned.
+    /// The operations of each session, in session order.
     pub sessions: Vec<Vec<usize>>,
     /// The number of registers.
     pub objects: usize,
 }
 
-/// The write from which each read has its value; `None` if it is the initial value, and of writes.
+/// The reads-from relation, indexed by operation. The entry is `None` for a write, and for a read
+/// of the initial value.
 pub(super) type Sources = Vec<Option<usize>>;
 
-/// Orders of operations that explain a history, if there are such: as many as the model asks for.
+/// The orders that show that a history satisfies a model, or `None` if it does not.
 pub(super) type Orders = Option<Vec<Vec<usize>>>;
 
 impl Registers {
-    /// The history; `None` if it has other operations than reads and writes of registers. A read whose outcome is unknown says
-    /// nothing, and is left out.
+    /// Returns `None` unless every operation is a read or a write of a register. Reads with an
+    /// unknown outcome constrain nothing, and are omitted.
     pub fn new<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Option<Self> {
         let initial = specification.as_register()?.initial_value();
         let mut values: HashMap<&S::Value, Value> = HashMap::from_iter([(initial, INITIAL)]);
@@ -125,7 +128,7 @@ impl Registers {
         Some(registers)
     }
 
-    /// The history with these reads only.
+    /// The subhistory of all writes and the given reads.
     pub fn with_reads(&self, reads: Vec<usize>) -> Self {
         let mut is_kept: Vec<bool> = self.ops.iter().map(|op| op.is_write).collect();
         for read in reads {
@@ -134,7 +137,7 @@ impl Registers {
         self.restricted(&is_kept).0
     }
 
-    /// The history of some of its operations, and which of the old ones they are.
+    /// Returns the subhistory of the kept operations, and their indices in `self`.
     fn restricted(&self, is_kept: &[bool]) -> (Self, Vec<usize>) {
         let kept: Vec<usize> = (0..self.ops.len()).filter(|op| is_kept[*op]).collect();
         let new = |op: usize| kept.partition_point(|other| *other < op);
@@ -155,18 +158,16 @@ impl Registers {
         (restricted, kept)
     }
 
-    /// The reads.
     pub fn reads(&self) -> impl Iterator<Item = usize> {
         (0..self.ops.len()).filter(|op| !self.ops[*op].is_write)
     }
 
-    /// The writes of a register.
     pub fn writes_of(&self, object: usize) -> impl Iterator<Item = usize> {
         let is_its = move |op: &usize| self.ops[*op].is_write && self.ops[*op].object == object;
         (0..self.ops.len()).filter(is_its)
     }
 
-    /// The operations before one in session order, the latest first.
+    /// The predecessors of `op` in session order, latest first.
     pub fn earlier(&self, op: usize) -> impl Iterator<Item = usize> {
         core::iter::successors(self.ops[op].follows, |op| self.ops[*op].follows)
     }
@@ -176,12 +177,13 @@ impl Registers {
         self.ops[op].client == self.ops[than].client && self.ops[than].precedes(&self.ops[op])
     }
 
-    /// The operations as places in the history.
+    /// Maps operations to their indices in the original history.
     pub fn places(&self, ops: impl IntoIterator<Item = usize>) -> Vec<usize> {
         ops.into_iter().map(|op| self.places[op]).collect()
     }
 
-    /// The sources that each read may have: writes of its value to its register, and what the register held at first.
+    /// The possible sources of each read: the writes of its value to its register, and `None` if it
+    /// returned the initial value.
     pub fn candidates(
         &self,
         budget: &mut Budget,
@@ -198,7 +200,7 @@ impl Registers {
             let initial = (access.value == INITIAL).then_some(None);
             let writes = writes.get(&(access.object, access.value));
             let writes = writes.into_iter().flatten().copied();
-            // In no model a session reads what it writes later.
+            // No model lets a session read its own future write.
             let writes = writes.filter(|write| !self.is_later(*write, read));
             let candidates: Vec<_> = initial.into_iter().chain(writes.map(Some)).collect();
             budget.spend_all(candidates.len())?;
@@ -213,8 +215,8 @@ impl Registers {
         Ok(candidates.values().all(|sources| sources.len() <= 1))
     }
 
-    /// Whether `explain` has orders that explain the history, for one choice of sources. It is given the history, in which no
-    /// write has an unknown outcome unless it is read.
+    /// Tries each choice of sources until `explain` finds orders for one. The history passed to
+    /// `explain` omits the unread writes with an unknown outcome.
     pub fn find(
         &self,
         budget: &mut Budget,
@@ -246,7 +248,7 @@ impl Registers {
                     reads_from: reads_from.collect(),
                 }));
             }
-            // The next choice, like a number whose digits have as many values as there are candidates.
+            // Advance to the next choice by incrementing a mixed-radix counter.
             let mut is_last = true;
             for (read, chosen) in &mut choice {
                 *chosen += 1;
@@ -262,7 +264,8 @@ impl Registers {
         }
     }
 
-    /// A read of a value that nobody has written, or that only its session writes later: with these writes it is wrong.
+    /// The violation for a read without a possible source: the read and all writes of its value.
+    /// Any such write comes later in the read's own session.
     pub fn thin_air(&self, read: usize) -> Vec<usize> {
         let writes = self.writes_of(self.ops[read].object);
         let mut ops: Vec<usize> = writes
@@ -273,8 +276,8 @@ impl Registers {
         self.places(ops)
     }
 
-    /// The history without those writes of which nobody knows, and which no read has as its source: they may never have
-    /// happened. Its sources, and which of the old operations its operations are.
+    /// Omits the unread writes with an unknown outcome, which may never have taken effect. Returns
+    /// the subhistory, its sources, and its operations' indices in `self`.
     fn without_unseen(&self, sources: &Sources) -> (Self, Sources, Vec<usize>) {
         let mut is_seen: Vec<bool> = self.ops.iter().map(|op| op.returned.is_some()).collect();
         for source in sources.iter().flatten() {
@@ -287,8 +290,8 @@ impl Registers {
     }
 }
 
-/// An order of `count` things that extends these pairs, if there is one (Kahn: *Topological Sorting of Large Networks*, CACM
-/// 5(11), 1962).
+/// Sorts the vertices `0..count` topologically, or returns `None` if `edges` has a cycle (Kahn:
+/// *Topological Sorting of Large Networks*, CACM 5(11), 1962).
 pub(super) fn topological(count: usize, edges: &[(usize, usize)]) -> Option<Vec<usize>> {
     let mut after: Vec<Vec<usize>> = vec![Vec::new(); count];
     let mut missing = vec![0_usize; count];

@@ -23,16 +23,16 @@ pub enum Agreement {
     OnWrites,
 }
 
-/// Of which reads it is asked.
+/// The reads that the model constrains.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Asked {
-    /// Regular: of all.
+    /// All reads, for a regular register.
     All,
-    /// Safe: of those that overlap no write.
+    /// The reads that overlap no write, for a safe register.
     WithoutOverlap,
 }
 
-/// Judges the operations of one register.
+/// Checks the operations of one register.
 pub(super) fn find(
     registers: &Registers,
     asked: Asked,
@@ -46,7 +46,8 @@ pub(super) fn find(
         moments
     };
     let (invoked, returned) = (moments(|write| write.invoked), moments(end));
-    // More writes have begun when the read returns than had ended when it was invoked.
+    // A read overlaps a write if more writes began by its response than ended before its
+    // invocation.
     let overlaps_write = |read: &Op| {
         invoked.partition_point(|moment| *moment <= end(read))
             > returned.partition_point(|moment| *moment < read.invoked)
@@ -65,15 +66,16 @@ pub(super) fn find(
     }
 }
 
-/// When an operation returned; the end of time, of one whose outcome is unknown.
+/// The response time, or `Moment::MAX` if the outcome is unknown.
 fn end(op: &Op) -> Moment {
     op.returned.unwrap_or(Moment::MAX)
 }
 
-/// Writes in the order of one of their moments.
+/// Writes sorted by one endpoint (invocation or response), with a running maximum of the other.
 struct ByMoment(Vec<At>);
 
-/// A moment of a write, and among the writes until then the one whose other moment is the latest.
+/// An entry of [`ByMoment`]. `moment` is the sort key, `latest` is the running maximum, and `write`
+/// is the write that attains the maximum.
 struct At {
     moment: Moment,
     latest: Moment,
@@ -101,7 +103,8 @@ impl ByMoment {
     }
 }
 
-/// Each read for itself: its source must not begin after it, and no other write come between.
+/// Checks each read independently. The read must not precede its source, and no other write may lie
+/// entirely between the two.
 fn weak(registers: &Registers) -> Finding {
     let ops = &registers.ops;
     let mut ended = Vec::new();
@@ -126,7 +129,8 @@ fn weak(registers: &Registers) -> Finding {
     let mut reads_from = Vec::new();
     for read in registers.reads() {
         let op = &ops[read];
-        // Of the writes that precede the read, the one that began last; and of those of its value, the one that ended last.
+        // Compare two writes. `last` began last among those that precede the read. `source` ended
+        // last among those that the read may have observed.
         let last = ended.before(op.invoked).last();
         let writes = of_value.get(&op.value).map(|writes| writes.until(end(op)));
         let source = writes.and_then(<[At]>::last);
@@ -155,7 +159,8 @@ fn weak(registers: &Registers) -> Finding {
     })
 }
 
-/// One order of the writes for all reads: before a read's source come all others that precede the read.
+/// Finds one order of the writes for all reads. A read's source must follow every other write that
+/// precedes the read.
 fn strong(registers: &Registers, sources: &Sources) -> Orders {
     let ops = &registers.ops;
     let mut writes: Vec<usize> = (0..ops.len()).filter(|op| ops[*op].is_write).collect();
@@ -179,7 +184,8 @@ fn strong(registers: &Registers, sources: &Sources) -> Orders {
     Some(vec![order.into_iter().map(|place| writes[place]).collect()])
 }
 
-/// An order of things in which each comes after so many of the first ones, itself left aside; `None` if there is none.
+/// Finds an order in which each index `i` follows all other indices below `after[i]`, if one
+/// exists.
 fn each_after(after: &[usize]) -> Option<Vec<usize>> {
     let mut by_after: Vec<usize> = (0..after.len()).collect();
     by_after.sort_by_key(|thing| after[*thing]);
@@ -187,7 +193,7 @@ fn each_after(after: &[usize]) -> Option<Vec<usize>> {
     let mut is_done = vec![false; after.len()];
     let mut order = Vec::with_capacity(after.len());
     for first in 0..after.len() {
-        // All before the first that is missing are done.
+        // Invariant: all indices below `first` are placed.
         while let Some(thing) = by_after.next_if(|thing| after[*thing] <= first) {
             if !is_done[thing] {
                 is_done[thing] = true;
@@ -195,7 +201,7 @@ fn each_after(after: &[usize]) -> Option<Vec<usize>> {
             }
         }
         if !is_done[first] {
-            // It alone can come next, if all others before it are done.
+            // Every unplaced index waits for `first`, so `first` must come next.
             let is_next = is_done[first + 1..]
                 .iter()
                 .take(after[first] - first - 1)

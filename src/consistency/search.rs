@@ -1,10 +1,12 @@
-//! The search for an order of operations that explains a history.
+//! A backtracking search for a linearization.
 //!
-//! Operations are put in order one by one: each must follow those that precede it, and its response must be the one that the
-//! specification gives. A memo table keeps what was tried in vain: a set of operations in order, with the state that they
-//! left (Wing, Gong: *Testing and Verifying Concurrent Objects*, JPDC 17, 1993; the table is of Lowe: *Testing for
-//! Linearizability*, CPE 29(4), 2017). A set is known by the sum of 128 pseudo-random bits for each of its operations, a state
-//! by 128 bits of its hash. Two entries whose bits all agree would be taken for one: that is improbable, and not excluded.
+//! The search places operations one at a time. Each must follow its real-time predecessors, and its
+//! response must match the specification (Wing, Gong: *Testing and Verifying Concurrent Objects*,
+//! JPDC 17, 1993). A memo table records each visited configuration: the set of placed operations
+//! and the resulting state (Lowe: *Testing for Linearizability*, CPE 29(4), 2017).
+//!
+//! The table stores 128-bit fingerprints: the XOR of the state's hash and a pseudo-random value for
+//! each placed operation. A fingerprint collision is improbable, but could hide a linearization.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -15,8 +17,8 @@ use hashbrown::{DefaultHashBuilder, HashMap, HashSet};
 use super::history::Moment;
 use super::specification::{Call, Specification};
 
-/// How much work a judgement may do before it gives up. A step puts an operation into an order, or does as much work of another
-/// kind; it keeps at most some 40 bytes.
+/// A limit on the work of a check. One step places an operation in an order, or does a comparable
+/// amount of other work. A step retains at most about 40 bytes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Budget {
     /// The steps that are left.
@@ -38,8 +40,8 @@ impl Budget {
         Ok(())
     }
 
-    /// Runs an attempt with one of so many equal parts of the steps that are left. Returns its result; `None` if the attempt
-    /// fails.
+    /// Calls `run` with `1 / parts` of the remaining budget, and deducts the steps that it uses.
+    /// Returns `None` if `run` fails.
     pub(super) fn attempt<T, E>(
         &mut self,
         parts: u64,
@@ -60,15 +62,16 @@ pub(super) struct Exhausted;
 /// The result of a search.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Found {
-    /// An order of operations, by their places in the list that was searched. Those without an outcome may be missing.
+    /// A linearization, as indices into the searched list. It may omit operations with an unknown
+    /// outcome.
     Order(Vec<usize>),
-    /// There is none. No attempt has put the operation at this place, and all before it, in order: it is the first to
-    /// return of which this is so.
+    /// No linearization exists. This operation has the earliest response that the search could not
+    /// get past.
     Stuck(usize),
 }
 
-/// Searches for an order of all operations that returned, and of some of the others, in which each follows those that
-/// precede it in real time. The operations are of one object.
+/// Searches for a linearization of one object's operations. It must include every completed
+/// operation, and may include operations with an unknown outcome.
 pub(super) fn search<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -80,10 +83,11 @@ pub(super) fn search<S: Specification>(
             let order = search.steps.iter().map(|step| step.operation);
             return Ok(Found::Order(order.collect()));
         }
-        // From where the list is to be looked through next.
+        // The position at which the scan for candidates resumes.
         let mut at = search.next[HEAD];
         if let Some(read) = search.read_that_is_due(at) {
-            // In whatever order the rest can be put, it can be after this, which changes nothing: no other choice is tried.
+            // A read changes no state, so placing it now rules out no linearization. The search
+            // need not try alternatives.
             budget.spend()?;
             let state = search.state.clone();
             search.take(read, state, false, budget)?;
@@ -101,34 +105,34 @@ pub(super) fn search<S: Specification>(
     }
 }
 
-/// A place in the list of events: the head, which is no event, or an event's number and one.
+/// A position in the linked list: the sentinel [`HEAD`], or an event's index plus one.
 type Place = usize;
 
 const HEAD: Place = 0;
 
-/// An event of an operation, by its place in the searched list.
+/// An event, with its operation's index in the searched list.
 #[derive(Clone, Copy)]
 enum Event {
     Invocation(usize),
     Return(usize),
 }
 
-/// A step that an attempt has taken.
+/// An entry of the backtracking stack.
 struct Step<T> {
     operation: usize,
-    /// The state before, if it was kept: a state of few values always is, another one at each [`KEPT_EACH`]th step. The states
-    /// between are worked out again.
+    /// The previous state, if it was saved. Small states are always saved, and large ones every
+    /// [`KEPT_EACH`] steps. The others are recomputed when the search backtracks.
     before: Option<T>,
-    /// Whether something else could have been done instead.
+    /// Whether backtracking must try alternatives to this step.
     is_choice: bool,
 }
 
-/// A state of more values is large.
+/// The largest [size](Specification::size) of a state that is saved at every step.
 const SMALL: usize = 8;
-/// How many steps lie between two large states that are kept.
+/// The interval, in steps, at which large states are saved.
 const KEPT_EACH: usize = 32;
 
-/// States by 128 bits of their hash.
+/// Computes 128-bit hashes of states.
 #[derive(Default)]
 struct Fingerprints([DefaultHashBuilder; 2]);
 
@@ -148,16 +152,16 @@ struct Search<'a, S: Specification> {
     specification: &'a S,
     operations: &'a [&'a Call<S>],
     events: Vec<Event>,
-    /// The events of operations that are not in order, in their order: a doubly linked list.
+    /// A doubly linked list of the events of unplaced operations, in time order.
     next: Vec<Place>,
     previous: Vec<Place>,
-    /// Where an operation's events are; a return that is [`HEAD`] did not happen.
+    /// The positions of each operation's events. The return is [`HEAD`] if the outcome is unknown.
     invocations: Vec<Place>,
     returns: Vec<Place>,
-    /// An operation without an outcome that requested the same earlier: the later one need not take effect before it.
+    /// See [`twins`]. Twins are interchangeable, so the search places them in invocation order.
     twins: Vec<Option<usize>>,
     is_taken: Vec<bool>,
-    /// How many operations returned that are not in order.
+    /// The number of completed operations that are not yet placed.
     missing: usize,
     steps: Vec<Step<S::State>>,
     set: u128,
@@ -177,7 +181,8 @@ impl<'a, S: Specification> Search<'a, S> {
                 events.push((returned, true, Event::Return(index)));
             }
         }
-        // At one moment, invocations come first: operations that touch overlap.
+        // Invocations sort before simultaneous returns, because such operations count as
+        // overlapping.
         events.sort_by_key(|(moment, is_return, _)| (*moment, *is_return));
         let places = events.len() + 1;
         let mut search = Self {
@@ -214,7 +219,7 @@ impl<'a, S: Specification> Search<'a, S> {
         place.checked_sub(1).map(|number| self.events[number])
     }
 
-    /// The operations that may be put in order now: those that were invoked before the first return that is in the list.
+    /// The operations that may be placed next: those invoked before the first return in the list.
     fn candidates(&self, from: Place) -> impl Iterator<Item = usize> {
         let mut place = from;
         core::iter::from_fn(move || match self.event(place)? {
@@ -237,8 +242,8 @@ impl<'a, S: Specification> Search<'a, S> {
             .step(state, &call.request, call.response.as_ref())
     }
 
-    /// A candidate that only reads, and returned what it finds now. A write of the value that the object holds is none: the
-    /// history may need its effect later.
+    /// Finds a candidate that is a completed read and is legal now. A write of the current value
+    /// does not qualify, because the history may need its effect later.
     fn read_that_is_due(&self, from: Place) -> Option<usize> {
         self.candidates(from).find(|operation| {
             let call = self.operations[*operation];
@@ -250,7 +255,7 @@ impl<'a, S: Specification> Search<'a, S> {
         })
     }
 
-    /// Puts the next candidate in order that may take effect, and was not tried so before.
+    /// Places the next legal candidate that leads to an unvisited configuration.
     fn take_next(&mut self, from: Place, budget: &mut Budget) -> Result<Taken, Exhausted> {
         let needed = self.needed_changes();
         let mut place = from;
@@ -268,7 +273,7 @@ impl<'a, S: Specification> Search<'a, S> {
             let Some(after) = self.after(operation) else {
                 continue;
             };
-            // Without a response, it need not take effect if that changes nothing.
+            // Skip an operation with an unknown outcome if it would not change the state.
             if after == self.state && self.operations[operation].returned.is_none() {
                 continue;
             }
@@ -298,14 +303,15 @@ impl<'a, S: Specification> Search<'a, S> {
         Some(changes.collect())
     }
 
-    /// Whether nothing else can come next: nothing is kept, then, of what might be tried again.
+    /// Whether no other operation can come next. Such a step is not memoised.
     fn is_only_candidate(&self, operation: usize) -> bool {
         let place = self.invocations[operation];
         self.next[HEAD] == place
             && !matches!(self.event(self.next[place]), Some(Event::Invocation(_)))
     }
 
-    /// The entry of the memo table for the operations in order and this one, which leaves `after`.
+    /// The fingerprint of the configuration in which `operation` is placed and the state is
+    /// `after`.
     fn entry(&self, operation: usize, after: &S::State) -> u128 {
         self.set ^ mark(operation) ^ self.fingerprints.of(after)
     }
@@ -338,13 +344,14 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(())
     }
 
-    /// Takes back the last step that was a choice, and all after it: the place from which to go on, if there was one.
+    /// Backtracks to just before the most recent choice. Returns the position at which to resume
+    /// the scan, or `None` if no choice is left.
     fn take_back(&mut self) -> Option<Place> {
         while let Some(step) = self.steps.pop() {
             let operation = step.operation;
             self.set ^= mark(operation);
             self.is_taken[operation] = false;
-            // In the opposite order: what was next to it then is again.
+            // Relink in the reverse order of unlinking, so that the stored neighbours are valid.
             if self.returns[operation] != HEAD {
                 self.link(self.returns[operation]);
                 self.missing += 1;
@@ -358,7 +365,7 @@ impl<'a, S: Specification> Search<'a, S> {
         None
     }
 
-    /// The state that the steps have left, worked out from the last one that was kept.
+    /// Recomputes the current state by replaying the steps since the last saved state.
     fn state_after_steps(&self) -> S::State {
         let kept = self.steps.iter().rposition(|step| step.before.is_some());
         let state = kept.and_then(|kept| self.steps[kept].before.clone());
@@ -383,7 +390,7 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 }
 
-/// For each operation without an outcome, the one before it that requested the same.
+/// For each operation with an unknown outcome, the previous such operation with an equal request.
 fn twins<S: Specification>(operations: &[&Call<S>]) -> Vec<Option<usize>> {
     let mut last: HashMap<&S::Request, usize> = HashMap::new();
     let mut twins = vec![None; operations.len()];

@@ -14,7 +14,7 @@ use hashbrown::{HashMap, HashSet};
 use super::history::{Moment, Operation};
 use super::objects::{Set, SetRequest, SetResponse};
 
-/// The positions of operations: a linearization, or operations that have none.
+/// Operation indices: `Ok` holds a linearization, and `Err` a subhistory that is not linearizable.
 type Linearized = Result<Vec<usize>, Vec<usize>>;
 
 /// Procedures for a set with states `T`, requests `Q` and responses `A`.

@@ -1,4 +1,4 @@
-//! Sequential specifications: how an object behaves if one operation happens after the other.
+//! Sequential specifications: how an object behaves when operations run one at a time.
 
 use alloc::vec::Vec;
 use core::fmt::Debug;
@@ -11,8 +11,8 @@ use super::sets::SetProcedures;
 /// An operation of a specification.
 pub type Call<S> = Operation<<S as Specification>::Request, <S as Specification>::Response>;
 
-/// How one object behaves sequentially (Herlihy, Wing 1990, section 2.2). A history of several objects is judged by their
-/// product: each behaves so for itself.
+/// The sequential behaviour of one object (Herlihy, Wing 1990, section 2.2). In a history of
+/// several objects, each object follows the specification independently.
 pub trait Specification {
     /// The state of the object.
     type State: Clone + Debug + Eq + Hash;
@@ -20,13 +20,14 @@ pub trait Specification {
     type Request: Clone + Debug + Eq + Hash;
     /// A response of the object.
     type Response: Clone + Debug + Eq + Hash;
-    /// The values of a register; [`core::convert::Infallible`] where the object is none.
+    /// The value type of a register, or [`core::convert::Infallible`] for other objects.
     type Value: Clone + Debug + Eq + Hash;
 
     /// The state before all operations.
     fn initial(&self) -> Self::State;
 
-    /// The state after `request` if it may take effect in `state` with this response; with any, if the outcome is unknown.
+    /// The state after `request`, or `None` if the request and response are illegal in `state`.
+    /// `response` is `None` if the outcome is unknown, in which case any response is allowed.
     fn step(
         &self,
         state: &Self::State,
@@ -34,12 +35,14 @@ pub trait Specification {
         response: Option<&Self::Response>,
     ) -> Option<Self::State>;
 
-    /// How many values a state consists of, if it may be many: searches keep states, and their budget bounds what they keep.
+    /// The number of values in a state. Override this if states can be large, because searches
+    /// charge the states that they store to their budget.
     fn size(&self, _state: &Self::State) -> usize {
         1
     }
 
-    /// Whether the operation, with its response, changes no state in which it may take effect: a read, a swap that failed.
+    /// Whether the operation with this response never changes the state, like a read or a failed
+    /// swap.
     fn is_read(&self, request: &Self::Request, response: Option<&Self::Response>) -> bool;
 
     /// The object as a register, if it is one.
@@ -67,15 +70,15 @@ pub trait Specification {
     }
 }
 
-/// A specification, as that of a register.
+/// A view of a specification as a register.
 pub type AsRegister<'a, S> = dyn Accesses<
         Request = <S as Specification>::Request,
         Response = <S as Specification>::Response,
         Value = <S as Specification>::Value,
     > + 'a;
 
-/// An object that is a register: consistency models that are of reads and writes can be asked of it, there are procedures
-/// without a search, and more can be left out of a violation.
+/// Describes an object as a register. This enables the models that apply only to registers, faster
+/// decision procedures, and smaller violations.
 pub trait Accesses {
     /// A request to the register.
     type Request;
@@ -84,14 +87,14 @@ pub trait Accesses {
     /// A value of the register.
     type Value;
 
-    /// The operation as an access; `None` if it is none.
+    /// Classifies the operation, or returns `None` if it is not a read, a write or a swap.
     fn access<'a>(
         &self,
         request: &'a Self::Request,
         response: Option<&'a Self::Response>,
     ) -> Option<Access<&'a Self::Value>>;
 
-    /// The value that the register holds at first.
+    /// The register's initial value.
     fn initial_value(&self) -> &Self::Value;
 
     /// The request that writes this value, and its response.
@@ -121,7 +124,7 @@ pub enum Access<V> {
     },
 }
 
-/// An operation of a specification as an access to a register, if the object is one.
+/// Classifies an operation as a register access, if the object is a register.
 pub(super) fn access<'a, S: Specification>(
     specification: &S,
     call: &'a Call<S>,

@@ -1,4 +1,4 @@
-//! Reads that return what is old: by time, and by the number of writes.
+//! Bounded staleness: by time (Δ-atomicity) and by number of writes (k-atomicity).
 
 use alloc::vec::Vec;
 use core::marker::PhantomData;
@@ -9,8 +9,8 @@ use super::search::{self, Budget, Exhausted, Found};
 use super::specification::{Access, AsRegister, Call, Specification};
 use super::verdict::{Explanation, Finding, WrongPart};
 
-/// The operations, with each read invoked so much earlier. By its session it follows the same operations no more: real time is
-/// all that [`DeltaAtomic`](super::Consistency::DeltaAtomic) is about.
+/// Moves each read's invocation `delta` earlier. This may break session order, which is harmless
+/// because [`DeltaAtomic`](super::Consistency::DeltaAtomic) depends only on real time.
 pub(super) fn with_earlier_reads<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -26,8 +26,8 @@ pub(super) fn with_earlier_reads<S: Specification>(
     operations.iter().map(earlier).collect()
 }
 
-/// A register whose reads may return any of the values that were written last, so many of them: an order of operations explains
-/// a history of it if and only if the history is [`KAtomic`](super::Consistency::KAtomic) by that order.
+/// A register whose reads may return any of the last `k` values written. A history is
+/// [`KAtomic`](super::Consistency::KAtomic) if and only if it is linearizable for this object.
 pub(super) struct LastWrites<'a, S: Specification> {
     register: &'a AsRegister<'a, S>,
     k: usize,
@@ -35,7 +35,7 @@ pub(super) struct LastWrites<'a, S: Specification> {
 }
 
 impl<'a, S: Specification> LastWrites<'a, S> {
-    /// `None` if the object is no register.
+    /// Returns `None` if the object is not a register.
     pub(super) fn new(specification: &'a S, k: NonZeroU32) -> Option<Self> {
         Some(Self {
             register: specification.as_register()?,
@@ -57,7 +57,7 @@ impl<'a, S: Specification> LastWrites<'a, S> {
 }
 
 impl<S: Specification> Specification for LastWrites<'_, S> {
-    /// The values, the latest last.
+    /// The last `k` values, oldest first.
     type State = Vec<S::Value>;
     type Request = S::Request;
     type Response = S::Response;

@@ -1,10 +1,11 @@
-//! 2-atomicity without a search, where each read tells from which write it has its value (Golab, Hurwitz, Li: *On the
-//! k-Atomicity-Verification Problem*, ICDCS 2013: limited backtracking).
+//! Checks 2-atomicity by limited backtracking, given that each read has only one possible source
+//! (Golab, Hurwitz, Li: *On the k-Atomicity-Verification Problem*, ICDCS 2013).
 //!
-//! The order is made from its end. A write that precedes no other may be the last. The reads that it precedes come after it, so
-//! they return its value, or that of the write just before it: if one does the latter, that write is determined, and with it
-//! perhaps the next. Where none is determined, the writes that are in order have taken all their reads with them: they ask
-//! nothing of the rest, and this choice need not be taken back.
+//! The order is built backwards. Any write that precedes no other write may come last. The reads
+//! that follow it in real time must return its value or the previous write's. A read of another
+//! value therefore determines the previous write, which may in turn determine the one before. When
+//! no further write is determined, all reads of the placed writes are placed too. They do not
+//! constrain the remaining operations, so the choice never has to be undone.
 
 use alloc::collections::BTreeSet;
 use alloc::vec;
@@ -15,7 +16,7 @@ use super::registers::{Registers, Sources};
 use super::search::{Budget, Exhausted};
 use super::verdict::{Explanation, Finding, WrongPart};
 
-/// Judges the operations of one register; `None` if a read may have its value from several writes.
+/// Checks the operations of one register. Returns `None` if a read has several possible sources.
 pub(super) fn find(
     registers: &Registers,
     budget: &mut Budget,
@@ -66,29 +67,30 @@ pub(super) fn find(
     Ok(Some(Finding::Holds(Explanation::of_order(order))))
 }
 
-/// A write. Moments are one more here, so that the initial value is written before all.
+/// A write. Times are shifted by one, so that the initial value can be written at time 0.
 struct Write {
     /// `None` is the initial value.
     op: Option<usize>,
     invoked: Moment,
-    /// Until when it takes effect: its return, or the first of its reads'.
+    /// The latest time at which the write can take effect: the earliest response among the write
+    /// and its reads.
     end: Moment,
     reads: Vec<usize>,
 }
 
-/// The operations that are not in order.
+/// The operations that are not yet placed.
 struct Rest<'a> {
     registers: &'a Registers,
     writes: Vec<Write>,
-    /// The number of the write that each read has its value from.
+    /// The index in `writes` of each read's source.
     source: Vec<usize>,
     by_invocation: BTreeSet<(Moment, usize)>,
     by_end: BTreeSet<(Moment, usize)>,
-    /// Reads by invocation.
+    /// The reads, sorted by invocation time.
     reads: BTreeSet<(Moment, usize)>,
 }
 
-/// A write that is in order, with reads that come between it and the next.
+/// A placed write, with the reads between it and the next write.
 struct Taken {
     write: usize,
     reads: Vec<usize>,
@@ -136,7 +138,7 @@ impl<'a> Rest<'a> {
         }
         for write in 0..rest.writes.len() {
             let Write { op, reads, .. } = &rest.writes[write];
-            // A write whose outcome is unknown, and that nobody has read, may never have happened.
+            // An unread write with an unknown outcome may never have taken effect.
             let has_returned = op.is_none_or(|op| registers.ops[op].returned.is_some());
             if has_returned || !reads.is_empty() {
                 rest.insert(write);
@@ -145,7 +147,7 @@ impl<'a> Rest<'a> {
         rest
     }
 
-    /// When a read was invoked.
+    /// The read's invocation time, shifted by one like those of writes.
     fn invoked(&self, read: usize) -> Moment {
         self.registers.ops[read].invoked.saturating_add(1)
     }
@@ -156,7 +158,8 @@ impl<'a> Rest<'a> {
         self.by_end.insert((end, write));
     }
 
-    /// Puts this write at the end of the order, and before it those that this determines; false if they cannot be there.
+    /// Places `write` after all unplaced writes, preceded by the writes that this choice
+    /// determines. Returns `false` if that is impossible.
     fn take_last(
         &mut self,
         write: usize,

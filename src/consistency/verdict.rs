@@ -1,4 +1,4 @@
-//! Verdicts on a history, each with its reason.
+//! Verdicts on a history, with their evidence.
 
 use alloc::vec::Vec;
 
@@ -10,28 +10,27 @@ use super::specification::{Call, Specification};
 /// Whether a history satisfies a consistency model.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub enum Verdict<S: Specification> {
-    /// It does.
+    /// The history satisfies the model.
     Holds(Explanation),
-    /// It does not.
+    /// The history violates the model.
     Violated(Violation<S>),
     /// The budget was too small.
     Undecided,
 }
 
-/// Why a history satisfies a model. Operations are named by their places in the history; those whose outcome is unknown are
-/// missing if they need not have taken effect.
+/// Evidence that a history satisfies a model. Operations are identified by their indices in the
+/// history. Those with an unknown outcome may be omitted.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Explanation {
-    /// Orders of operations: one of all, or one for each session, as the model has it; of writes alone, where the model orders
-    /// nothing else.
+    /// One shared order or one order per session, depending on the model. Some models order only
+    /// the writes.
     pub orders: Vec<Vec<usize>>,
-    /// Each read with the write that it has its value from, `None` where that is the initial value: of models that are about
-    /// registers.
+    /// Pairs of a read and the write that it reads from, where `None` stands for the initial value.
+    /// Only procedures that are specific to registers fill in this list.
     pub reads_from: Vec<(usize, Option<usize>)>,
 }
 
 impl Explanation {
-    /// One order.
     pub(super) fn of_order(order: Vec<usize>) -> Self {
         Self {
             orders: alloc::vec![order],
@@ -39,7 +38,7 @@ impl Explanation {
         }
     }
 
-    /// Names each operation by this number in place of its own.
+    /// Replaces each operation index `i` with `numbers[i]`.
     pub(super) fn renumber(&mut self, numbers: &[usize]) {
         let orders = self.orders.iter_mut().flatten();
         let reads = self.reads_from.iter_mut();
@@ -61,24 +60,25 @@ pub struct Violation<S: Specification> {
     pub operations: Vec<Call<S>>,
 }
 
-/// The outcome of judging a history.
+/// The result of a decision procedure, before any violation is minimised.
 pub(super) enum Finding {
     Holds(Explanation),
     Wrong(WrongPart),
 }
 
-/// A part of a wrong history from which the rest may be cut.
+/// The part of a history that contains a violation.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum WrongPart {
-    /// The operations at these places.
+    /// The operations with these indices.
     Operations(Vec<usize>),
-    /// All events until the operation at this place returned. A swap that failed later may succeed in it: judge it again.
+    /// The prefix that ends with this operation's response. The prefix must be checked again,
+    /// because a swap that failed later has an unknown outcome in it and may succeed.
     UntilReturn(usize),
     /// All operations.
     Everything,
 }
 
-/// Why there is no finding.
+/// Why a decision procedure stopped without a result.
 pub(super) enum Stop {
     Exhausted,
     Inapplicable,

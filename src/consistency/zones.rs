@@ -18,15 +18,15 @@ use super::specification::{Access, Call, Specification, access};
 /// Whether the history is linearizable.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Zones {
-    /// An order that explains it, by the operations' places in the list that was asked about.
+    /// A linearization, as indices into the checked list.
     Order(Vec<usize>),
-    /// Operations that alone are not linearizable, by their places.
+    /// The indices of a subhistory that is not linearizable.
     Contradiction(Vec<usize>),
 }
 
-/// The operations of a value.
+/// The write and the reads of one value.
 struct Cluster {
-    /// `None` is what the register holds at first: written before all moments.
+    /// `None` for the initial value, which is written at [`BEFORE_ALL`].
     write: Option<usize>,
     reads: usize,
     /// The earliest return, and the operation that returned.
@@ -35,7 +35,7 @@ struct Cluster {
     last_invocation: (Moment, Option<usize>),
 }
 
-/// Comes before all moments of a history, which are one more here.
+/// A time before every event. [`moments`] shifts the history's times by one to reserve it.
 const BEFORE_ALL: Moment = 0;
 
 impl Cluster {
@@ -81,14 +81,14 @@ impl Cluster {
         self.first_return.0.max(self.last_invocation.0)
     }
 
-    /// Operations that alone have this zone.
+    /// The write, and the operations that determine the zone's endpoints.
     fn witnesses(&self) -> impl Iterator<Item = usize> {
         let witnesses = [self.write, self.first_return.1, self.last_invocation.1];
         witnesses.into_iter().flatten()
     }
 }
 
-/// When an operation was invoked, and when it returned.
+/// The invocation and response times, shifted by one.
 fn moments<Q, A>(operation: &Operation<Q, A>) -> (Moment, Moment) {
     let returned = operation.returned.unwrap_or(Moment::MAX);
     (
@@ -97,8 +97,8 @@ fn moments<Q, A>(operation: &Operation<Q, A>) -> (Moment, Moment) {
     )
 }
 
-/// Judges the operations of one object. `None` if the object is no register that is read and written only, or a value is
-/// written twice.
+/// Checks the operations of one object. Returns `None` unless they are reads and writes of a
+/// register, and all written values are unique.
 pub(super) fn zones<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Option<Zones> {
     let accesses = || operations.iter().map(|call| access(specification, call));
     let initial = specification.as_register()?.initial_value();
@@ -160,7 +160,7 @@ pub(super) fn zones<S: Specification>(specification: &S, operations: &[&Call<S>]
     )))
 }
 
-/// Two clusters neither of which can come first, if there are such. The clusters are given by their left ends.
+/// Finds two clusters whose zones conflict. `by_left` is sorted by the zones' left endpoints.
 fn contradiction<'a>(
     clusters: &'a [Cluster],
     by_left: &[usize],
@@ -181,8 +181,8 @@ fn contradiction<'a>(
     None
 }
 
-/// The clusters by their left ends, each with its write first: if there is no contradiction, no operation follows one that it
-/// precedes.
+/// Orders the clusters by their left endpoints, with each write before its reads. If no zones
+/// conflict, this order respects real time.
 fn order<Q, A>(
     operations: &[&Operation<Q, A>],
     clusters: &[Cluster],

@@ -1,4 +1,4 @@
-//! The coordinator's part in the application: it gives the shards their work, and then commits.
+//! The ledger's coordinator, which sends each shard its work and then runs atomic commit.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -10,7 +10,7 @@ use super::{
 use crate::atomic_commit::{self, Decision, TransactionId};
 use crate::protocol::{Input, ProcessId, Step};
 
-/// The transfers that are not finished. A crash forgets them: their clients get no answer.
+/// The transfers in progress. They are lost in a crash, and their clients get no response.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Coordinator {
     /// Each transfer, by its transaction.
@@ -24,9 +24,9 @@ pub struct Transfer {
     pub ticket: Ticket,
     /// The changes for each shard concerned.
     pub parts: BTreeMap<ProcessId, Vec<Change>>,
-    /// The shards that have not worked. If there are none, the transaction is being committed.
+    /// The shards that have not acknowledged their work. Atomic commit starts when this is empty.
     pub working: BTreeSet<ProcessId>,
-    /// The reason of a shard that has declined.
+    /// The reason why a shard declined, if one did.
     pub obstacle: Option<Obstacle>,
 }
 
@@ -38,7 +38,6 @@ impl Coordinator {
     }
 }
 
-/// A step of the coordinator.
 type CoordinatorStep<'a, P> = Step<'a, Ledger<P>, InRole<'a, P, Coordinator>>;
 
 impl<P: AtomicCommit> CoordinatorStep<'_, P> {
@@ -73,12 +72,12 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
                 transaction,
                 obstacle,
             } => self.on_declined(from, transaction, obstacle),
-            // For shards: no correct process sends these to the coordinator.
+            // Correct processes send these messages only to shards.
             Message::Work { .. } | Message::Abandon { .. } => {}
         }
     }
 
-    /// Takes a step in the protocol of atomic commit, and answers the clients whose transactions it has decided.
+    /// Steps the atomic commit protocol, and responds to the clients of the decided transactions.
     fn commit(&mut self, input: Input<P>) {
         for output in self.commitment(input) {
             if let atomic_commit::Output::Decided(transaction, decision) = output {
@@ -87,13 +86,14 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         }
     }
 
-    /// A shard has declined, or has not worked in time. No commit is requested, so that nobody need remember the transaction.
+    /// Aborts because a shard declined or timed out. No votes were requested, so no process needs
+    /// to remember the transaction.
     fn abandon(&mut self, transaction: TransactionId) {
         let abandon = atomic_commit::Request::Abandon(transaction);
         self.commit(Input::Submit(abandon));
     }
 
-    /// A client requests a transfer: the shards get their work.
+    /// Begins a transaction, and sends each shard its work.
     fn on_transfer(&mut self, ticket: Ticket, changes: Vec<Change>) {
         if !is_well_formed(&changes) {
             return self.refuse(ticket, Obstacle::Malformed);
@@ -123,7 +123,7 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         self.set_timer(Timer::Work(transaction));
     }
 
-    /// Gives the shards their work that have not done it. A message, or its response, may have been lost.
+    /// Sends or resends the work to the shards that have not acknowledged it.
     fn send_work(&mut self, transaction: TransactionId) {
         let transfer = self.state.role.transfers.get(&transaction);
         let Some(transfer) = transfer.filter(|transfer| !transfer.working.is_empty()) else {
@@ -140,7 +140,7 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         self.set_timer(Timer::Resend(transaction));
     }
 
-    /// A shard has locked its accounts. Once all have, the transaction is committed.
+    /// Records that a shard has locked its accounts. Starts atomic commit once all shards have.
     fn on_worked(&mut self, shard: ProcessId, transaction: TransactionId) {
         let Some(transfer) = self.state.role.transfers.get_mut(&transaction) else {
             return;
@@ -161,17 +161,17 @@ impl<P: AtomicCommit> CoordinatorStep<'_, P> {
         let Some(transfer) = self.state.role.transfers.get_mut(&transaction) else {
             return;
         };
-        // A late response has no effect: the transaction is being committed.
+        // Ignore a late refusal from a shard that has already acknowledged its work.
         if transfer.working.contains(&shard) {
             transfer.obstacle = Some(obstacle);
             self.abandon(transaction);
         }
     }
 
-    /// A transaction is decided: its client is answered.
+    /// Reports the decision to the transaction's client.
     fn on_decided(&mut self, transaction: TransactionId, decision: Decision) {
         let Some(transfer) = self.state.role.transfers.remove(&transaction) else {
-            // The transaction is older than the last crash: its client has been told that the outcome is unknown.
+            // The transaction began before the last crash, so no client is waiting for it.
             return;
         };
         let mut obstacle = transfer.obstacle;

@@ -28,7 +28,7 @@ pub enum Message<M> {
     Declined {
         /// The transaction.
         transaction: TransactionId,
-        /// The obstacle.
+        /// The reason.
         obstacle: Obstacle,
     },
     /// The coordinator has aborted a transaction before it asked for votes.
@@ -43,8 +43,9 @@ pub enum Message<M> {
 pub enum Timer<T> {
     /// A timer of the protocol of atomic commit.
     Commitment(T),
-    /// Coordinator: shards have not worked for too long. Shard: its work is not prepared for too long. Either aborts.
+    /// The deadline for the work, after which the process aborts. The coordinator waits for the
+    /// shards' acknowledgements, and a shard waits for Prepare.
     Work(TransactionId),
-    /// Coordinator: shards have not worked, and messages may have been lost.
+    /// The coordinator resends the work to the shards that have not acknowledged it.
     Resend(TransactionId),
 }

@@ -1,8 +1,8 @@
-//! Accounts over several shards, whose changes are committed atomically: an application of atomic commit.
+//! A sharded ledger of accounts, as an application of atomic commit.
 //!
-//! A [`Ledger`] puts this application above a protocol of atomic commit, be it two-phase or three-phase commit, and is a
-//! [`Protocol`] itself. Its processes are those of the protocol: the first coordinates, each other one is a *shard* that has some
-//! of the accounts. So an application's own duties towards atomic commit are checked as the protocols are.
+//! A [`Ledger`] runs on top of two-phase or three-phase commit. Process 0 is the coordinator, and
+//! every other process is a *shard* that stores some of the accounts. The ledger is itself a
+//! [`Protocol`], so the application's use of atomic commit is model-checked too.
 //!
 //! # One transfer
 //!
@@ -14,20 +14,20 @@
 //!                    Finished                               Decided: applies the work or drops it, unlocks
 //! ```
 //!
-//! A shard that cannot do the work declines, because an account is locked or its balance too low, and the transaction is aborted.
-//! Nobody remembers such a transaction, unless a shard gets no Abandon after its Work and aborts by itself.
-//! No transaction waits for a lock, so that there are no deadlocks.
+//! A shard declines its work if an account is locked or has insufficient funds. The transaction
+//! then aborts. No process remembers it, unless a shard that received Work misses the Abandon and
+//! aborts unilaterally. Transactions never wait for locks, so they cannot deadlock.
 //!
-//! # What never happens, and why
+//! # Guarantees
 //!
-//! * **A vote without its work.** The work is a record that is written before the transaction can be prepared, and records become
-//!   durable in order: a shard that has Prepared on its disk has the work.
-//! * **Work that is applied twice, or that another transaction overlaps.** A transaction's accounts are locked from its work to
-//!   its outcome, over crashes too; and the record of its outcome here removes the work.
-//! * **A stale balance.** A prepared transaction may have been committed elsewhere already: until the outcome is known here, the
-//!   balance is not.
-//! * **Locks for ever on work that was never prepared.** The shard aborts such work by itself, as it still may. A transaction in
-//!   doubt keeps its locks: that is the price of atomic commit, and [`Shard::in_doubt`] lists them.
+//! - **A shard that votes Yes has the work on disk.** It writes the Work record before Prepared,
+//!   and records become durable in order.
+//! - **Work is applied at most once, and in isolation.** The accounts stay locked from the work
+//!   until the outcome, even across crashes. The record that applies the work also removes it.
+//! - **Balances are never stale.** A prepared transaction may already have committed elsewhere, so
+//!   the shard refuses to read its accounts until it learns the outcome.
+//! - **Unprepared work does not hold locks forever.** The shard aborts it after a timeout. A
+//!   transaction in doubt must keep its locks. [`Shard::in_doubt`] lists these transactions.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::format;
@@ -69,14 +69,14 @@ impl<P> AtomicCommit for P where
 {
 }
 
-/// Accounts over shards, above a protocol of atomic commit.
+/// A sharded ledger on top of the atomic commit protocol `P`.
 #[derive(Clone, Copy, Debug)]
 pub struct Ledger<P> {
     commitment: P,
 }
 
 impl<P: AtomicCommit> Ledger<P> {
-    /// A ledger above this protocol, whose participants are the shards.
+    /// Creates a ledger whose shards are the participants of `commitment`.
     pub fn new(commitment: P) -> Self {
         Self { commitment }
     }
@@ -175,7 +175,8 @@ impl<P: AtomicCommit> Protocol for Ledger<P> {
     }
 }
 
-/// The shard, of this number of shards, that has an account. This may never change: the balance is on that shard's disk.
+/// The shard that stores `account`, in `1..=shards`. This mapping must never change, because
+/// existing balances are on the disks that it selects.
 pub fn shard_of(account: &str, shards: u16) -> ProcessId {
     let mut hasher = FnvHasher::default();
     hasher.write(account.as_bytes());
@@ -183,7 +184,7 @@ pub fn shard_of(account: &str, shards: u16) -> ProcessId {
     ProcessId(1 + number as u16)
 }
 
-/// Whether a transfer has changes, and one for each account at most.
+/// Whether a transfer has at least one change, and at most one per account.
 fn is_well_formed(changes: &[Change]) -> bool {
     let accounts: BTreeSet<_> = changes.iter().map(|change| &change.account).collect();
     !changes.is_empty() && accounts.len() == changes.len()

@@ -1,4 +1,4 @@
-//! Why a transfer or a balance is not to be had, and how people read that.
+//! The reasons why a ledger request fails, and their error messages.
 
 use alloc::string::String;
 use core::fmt::{self, Display};
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::atomic_commit::TransactionId;
 
-/// Why something is not done.
+/// The reason why a transfer or a balance query failed.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Obstacle {
     /// The account is locked by another transaction.
@@ -17,16 +17,16 @@ pub enum Obstacle {
         /// The transaction that has locked it.
         by: TransactionId,
     },
-    /// There is not so much on the account, or, if it is to have more, no number for it.
+    /// The account has insufficient funds, or its balance would overflow.
     Insufficient {
         /// The account.
         account: String,
     },
-    /// A transfer changes at least one account, and each once.
+    /// The transfer is empty, or names an account twice.
     Malformed,
-    /// The process asked has another role, or another's accounts.
+    /// The process has the wrong role for the request, or does not store the account.
     Role,
-    /// The transaction was given up: somebody did not work in time.
+    /// A shard did not receive or acknowledge its work in time.
     Late,
 }
 

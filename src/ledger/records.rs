@@ -1,4 +1,4 @@
-//! The records on a process's disk, and their fold.
+//! The ledger's log records, and the durable state that replaying them restores.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -15,24 +15,25 @@ use crate::protocol::DiskState;
 pub enum Record<R> {
     /// A record of the protocol of atomic commit.
     Commitment(R),
-    /// Shard, lazy: its part of a transaction. Records become durable in order, so that this one is before the shard's vote is.
+    /// A shard's part of a transaction. The record is lazy, but it is durable before the shard
+    /// votes Yes, because records become durable in order.
     Work {
         /// The transaction.
         transaction: TransactionId,
         /// The changes of the shard's accounts.
         changes: Vec<Change>,
     },
-    /// Shard, lazy, after the record of the commit: the changes are part of the balances.
+    /// The shard has applied the changes to its balances. Written lazily, after the commit record.
     Applied {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Shard, lazy: the changes are dropped.
+    /// The shard has discarded the changes. Written lazily.
     Dropped {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Shard: the balance of an account. It replaces all changes that led to it.
+    /// An account's balance. Compaction writes it in place of the applied changes.
     Balance {
         /// The account.
         account: String,

@@ -11,7 +11,7 @@ use crate::atomic_commit::{Decision, TransactionId};
 /// An amount of money, in the smallest unit of the currency.
 pub type Amount = i64;
 
-/// A number by which a client recognises the answer to its request.
+/// A request id, which matches a response to its request.
 pub type Ticket = u64;
 
 /// A change of an account's balance. An account that was never changed has the balance 0.
@@ -30,7 +30,7 @@ pub enum Request {
     Transfer {
         /// The request's ticket.
         ticket: Ticket,
-        /// At least one, each of another account.
+        /// At least one change, and at most one per account.
         changes: Vec<Change>,
     },
     /// Shard: reads the balance of an account. Answered by [`Output::Balance`].
@@ -60,10 +60,10 @@ pub enum Output {
     Balance {
         /// The request's ticket.
         ticket: Ticket,
-        /// The balance, or why it is not known: a transaction in doubt may have changed it.
+        /// The balance, or the reason why it is unavailable, such as a transaction in doubt.
         balance: Result<Amount, Obstacle>,
     },
-    /// Shard: it has voted Yes, and is in doubt until it learns the outcome.
+    /// The shard has voted Yes, and is in doubt until it learns the outcome.
     Prepared(TransactionId),
     /// Shard: the outcome of a transaction.
     Decided(TransactionId, Decision),

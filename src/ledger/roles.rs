@@ -26,7 +26,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// The transactions that are not prepared, so that the process may still abort them by itself.
+    /// The transactions that are not yet prepared, which the process may abort unilaterally.
     pub(super) fn at_work(&self) -> Box<dyn Iterator<Item = TransactionId> + '_> {
         match self {
             Self::Coordinator(coordinator) => Box::new(coordinator.at_work()),
@@ -44,7 +44,8 @@ pub(super) struct InRole<'a, P: Protocol, T> {
 impl<P: AtomicCommit, T> Step<'_, Ledger<P>, InRole<'_, P, T>> {
     /// Steps the process in the protocol of atomic commit, and returns the protocol's outputs.
     ///
-    /// The effects that the caller adds for an output come behind all effects of this step: they wait for the same records.
+    /// Effects that the caller adds for an output follow all effects of this step, so they wait for
+    /// the same records as the output would.
     #[must_use]
     pub(super) fn commitment(&mut self, input: Input<P>) -> Vec<atomic_commit::Output> {
         let mut own = EffectList::new();

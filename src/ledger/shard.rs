@@ -1,4 +1,4 @@
-//! A shard: it has accounts, locks them while a transaction works on them, and applies what is committed.
+//! A shard, which stores accounts, locks them for transactions, and applies committed changes.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -76,7 +76,6 @@ impl Shard {
     }
 }
 
-/// Applies changes to balances.
 pub(super) fn change(balances: &mut BTreeMap<String, Amount>, changes: &[Change]) {
     for change in changes {
         let balance = balances.entry(change.account.clone()).or_default();
@@ -85,7 +84,6 @@ pub(super) fn change(balances: &mut BTreeMap<String, Amount>, changes: &[Change]
     }
 }
 
-/// A step of a shard.
 type ShardStep<'a, P> = Step<'a, Ledger<P>, InRole<'a, P, Shard>>;
 
 impl<P: AtomicCommit> ShardStep<'_, P> {
@@ -128,7 +126,8 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
                 let abandon = atomic_commit::Request::Abandon(transaction);
                 self.commit(Input::Submit(abandon));
             }
-            // For the coordinator, or not from it: no correct process sends these to a shard.
+            // No correct process sends these messages: the sender or the receiver has the wrong
+            // role.
             Message::Work { .. }
             | Message::Abandon { .. }
             | Message::Worked { .. }
@@ -136,7 +135,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Takes a step in the protocol of atomic commit, and does to the accounts what follows from its outputs.
+    /// Steps the atomic commit protocol, and applies its outputs to the accounts.
     fn commit(&mut self, input: Input<P>) {
         for output in self.commitment(input) {
             match output {
@@ -152,8 +151,8 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Restores balances and work. The protocol of atomic commit reports the transactions that are prepared; all others are lost
-    /// to it, so that their work is dropped.
+    /// Restores the balances and the work. The atomic commit protocol then reports the prepared and
+    /// decided transactions. It has forgotten all others, so the shard drops their work.
     fn start(&mut self, durable: Durable<P::Durable>) {
         self.state.role.balances = durable.balances;
         for (transaction, changes) in durable.work {
@@ -187,7 +186,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         let work = Input::Submit(atomic_commit::Request::Work(transaction));
         let working = atomic_commit::Output::Working(transaction);
         if !self.commitment(work).contains(&working) {
-            // The transaction is aborted here, or finished: the message is late.
+            // The message is late: this shard has already finished the transaction.
             return Err(Obstacle::Late);
         }
         self.append(Record::Work {
@@ -199,7 +198,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         Ok(())
     }
 
-    /// The coordinator does not ask for the shard's vote: the shard may still abort by itself.
+    /// Aborts unilaterally if the coordinator has not requested the shard's vote in time.
     fn abort_unprepared(&mut self, transaction: TransactionId) {
         let work = self.state.role.work.get(&transaction);
         if work.is_some_and(|work| !work.is_prepared) {
@@ -219,7 +218,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         self.emit(Output::Prepared(transaction));
     }
 
-    /// The outcome: the changes are applied or dropped, and the accounts unlocked.
+    /// Applies or drops the changes, and unlocks the accounts.
     fn on_decided(&mut self, transaction: TransactionId, decision: Decision) {
         if let Some(work) = self.state.role.unlock(transaction) {
             if !work.is_prepared {
@@ -236,7 +235,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         self.emit(Output::Decided(transaction, decision));
     }
 
-    /// A client reads a balance. A transaction in doubt may have changed it.
+    /// Reads a balance. Refuses if a transaction in doubt may have changed it.
     fn on_balance(&mut self, ticket: Ticket, account: String) {
         let shard = &*self.state.role;
         let by = shard.locks.get(&account).copied();

@@ -45,11 +45,10 @@ impl Role {
 pub struct Decree<V> {
     /// The states of the node's roles, in the order of [`Role::ALL`].
     roles: [paxos::State<V>; 3],
-    /// The requests without an answer.
     pending: BTreeMap<Ticket, PendingRequest<V>>,
 }
 
-/// A request without an answer.
+/// A request that awaits its response.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(super) enum PendingRequest<V> {
     /// A write: it is pending until a value is chosen.
@@ -58,7 +57,7 @@ pub(super) enum PendingRequest<V> {
     Read {
         /// The acceptors that had accepted nothing when they were polled.
         empty: ProcessSet,
-        /// The vote of the highest ballot that other acceptors have reported.
+        /// The highest-ballot vote reported so far.
         accepted: Option<Vote<V>>,
     },
 }
@@ -88,7 +87,7 @@ impl<V: Data> Decree<V> {
         pending.any(|pending| matches!(pending, PendingRequest::Read { .. }))
     }
 
-    /// The requests without an answer, whose decision is known now.
+    /// The tickets of the requests that were waiting for the decision.
     pub(super) fn into_pending(self) -> impl Iterator<Item = Ticket> {
         self.pending.into_keys()
     }
@@ -121,7 +120,7 @@ impl<V: Data> Decree<V> {
     }
 }
 
-/// A node's part in the decree of one register, and its decision, once a role of the node knows it.
+/// The state of a step in one register's decree. `chosen` is set if a role learns the decision.
 pub(super) struct InDecree<'a, K, V> {
     pub key: &'a K,
     pub decree: &'a mut Decree<V>,
@@ -153,7 +152,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
                             let from = process;
                             inputs.push_back((to, Input::Receive { from, message }));
                         }
-                        // The roles of a node learn together: its learner counts acceptances itself, and is the one to be asked.
+                        // A learner contacts only the learners of other nodes, because the roles of
+                        // a node share what they learn.
                         (_, Role::Proposer | Role::Acceptor) if role == Role::Learner => {}
                         (node, to) => {
                             let from = role;
@@ -167,7 +167,7 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
                         }
                     },
                     Effect::Emit(paxos::Output::Chosen(value)) => self.state.chosen = Some(value),
-                    // The proposer is busy with another value: the decision answers the request.
+                    // The proposer already has another value. The request waits for the decision.
                     Effect::Emit(paxos::Output::Refused(_)) => {}
                     Effect::SetTimer(timer) => {
                         self.set_timer(Timer::Decree { key, role, timer });
@@ -228,7 +228,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
         }
     }
 
-    /// Reads are pending for too long: polls again, and proposes a value that was accepted somewhere.
+    /// Handles a read timeout. Polls again, and proposes the value of the highest known vote, if
+    /// any.
     pub(super) fn read_again(&mut self) {
         let InDecree { key, decree, .. } = &self.state;
         let mut known = decree.accepted();

@@ -1,44 +1,50 @@
-//! Write-once registers: one decree of Paxos for each name, so that the value that is written first stays.
+//! Write-once registers, each decided by one instance (*decree*) of single-decree Paxos.
 //!
-//! [`Registers`] runs any number of decrees of [`Paxos`] side by side, and is a [`Protocol`] itself: so the service is
-//! checked as the protocol is. Each node has all three roles in each decree, on one disk.
+//! [`Registers`] runs any number of [`Paxos`] decrees side by side. It is itself a [`Protocol`], so
+//! the service is model-checked too. Each node is a proposer, an acceptor and a learner in every
+//! decree, and its three roles share one disk.
 //!
 //! # Roles that share a node
 //!
-//! A message from one role to another of the same node does not use the network: the other role is stepped at once, before the
-//! sender's records are durable. That is sound, because every message and answer that leaves the node comes behind those records,
-//! and is held back until they are durable. A crash takes all three roles together.
+//! A message between two roles of the same node is delivered immediately, before the sender's
+//! records are durable. This is safe because the three roles crash together, and every later
+//! message or response that leaves the node is held back until those records are durable.
 //!
-//! The roles of a node share what they learn. So a learner informs no proposer of another node, as it does in [`Paxos`]: that
-//! node's learner counts the same acceptances, or asks. A decree takes 12 messages between three nodes, and would take 18.
+//! The roles of a node share what they learn. Unlike in [`Paxos`], a learner therefore does not
+//! inform the proposers of other nodes. Their own learners count the same acceptances, or inquire.
+//! With three nodes, a decree takes 12 messages instead of 18.
 //!
 //! # Writing and reading
 //!
 //! ```text
 //! client            node                                  other nodes
 //! Write(v)      →   proposer: Propose(v)              ←→  a decree of Paxos
-//!                   its proposer or learner knows
-//! Value(chosen) ←                                         Chosen: each node that knows writes it down, and drops the decree
+//!                   learns the chosen value
+//! Value(chosen) ←                                         log Chosen, and drop the decree
 //!
 //! Read          →   Poll                              →   the latest vote of the node's acceptor
-//!                   a quorum: nothing                 ←   Vote
+//!                   a quorum has not voted            ←   Vote
 //! Value(none)   ←
 //! ```
 //!
-//! A node that knows the chosen value answers a read with it. *Nothing is written* is an answer, too: if the acceptors of a
-//! quorum of the first phase have each, after the read was requested, accepted nothing, then nothing was chosen when it was
-//! requested, for each quorum that chooses has an acceptor in common with them. If some acceptor has accepted a value and no node
-//! reports in time that it was chosen, its proposer may have failed: the reader's node proposes the value as well.
+//! A node that knows the chosen value returns it. Otherwise the node polls the acceptors. If a
+//! phase 1 quorum has accepted nothing, the read returns `None`. No value can have been chosen when
+//! the read began, because that quorum intersects every phase 2 quorum.
+//!
+//! If an acceptor has accepted a value but no node reports a decision in time, the proposer may
+//! have failed. The reader's node then proposes that value itself.
 //!
 //! # The chosen value
 //!
-//! A node that knows it keeps nothing else of the decree, neither promises nor votes. From then on it takes no part in the
-//! decree, as if its acceptor had failed, and responds to every request with the decision.
+//! A node that learns the chosen value discards the decree's promises and votes. It then stops
+//! taking part in the decree, as if its acceptor had failed, and responds to every request with the
+//! decision.
 //!
 //! # The modules
 //!
-//! `messages` and `records` are the interface, with the requests of all [replicated objects](crate::replication); `decree` is a node's
-//! part in one decree, `node` answers clients and other nodes.
+//! `messages` and `records` define the interface. The requests are those of all [replicated
+//! objects](crate::replication). `decree` runs a node's roles in one decree, and `node` dispatches
+//! inputs to the decrees.
 
 use alloc::format;
 use alloc::string::String;
@@ -60,10 +66,11 @@ pub use decree::{Decree, Register, Role, State};
 pub use messages::{Message, Timer};
 pub use records::{Durable, Kept, Record};
 
-/// Write-once registers with names `K` and values `V`, on nodes that have all roles each. The response to a write, as to a read, is the
-/// value that the register has for good. A read may also return none: then the register had no value at some moment since the request.
+/// Write-once registers with keys `K` and values `V`. Both writes and reads return the chosen
+/// value, which never changes. A read returns `None` only if the register had no value at some
+/// point during the read.
 ///
-/// Tickets need not increase, but no two requests to a node have the same, crashes notwithstanding.
+/// Tickets need not increase, but they must be unique at each node, even across crashes.
 #[derive_where(Clone, Debug; V, R)]
 pub struct Registers<K, V, R = Published> {
     paxos: Paxos<V, R>,
@@ -72,7 +79,7 @@ pub struct Registers<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> Registers<K, V> {
-    /// Registers on this number of nodes, by majorities and the published rules.
+    /// Creates registers on `nodes` nodes, with majority quorums and the published rules.
     ///
     /// # Errors
     ///
@@ -83,7 +90,7 @@ impl<K: Data, V: Data> Registers<K, V> {
 }
 
 impl<K: Data, V: Data, R: Rules> Registers<K, V, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -91,7 +98,7 @@ impl<K: Data, V: Data, R: Rules> Registers<K, V, R> {
     pub fn with_rules(nodes: usize, rules: R) -> Result<Self, ConfigurationError> {
         let quorums = Quorums::majorities(nodes)?;
         let paxos = Paxos::with_rules(nodes, nodes, quorums, rules)?;
-        // There are no more than acceptors may be.
+        // The cast is lossless, because `Quorums::majorities` has checked the range.
         let nodes = nodes as u16;
         Ok(Self {
             paxos,

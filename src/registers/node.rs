@@ -1,4 +1,4 @@
-//! A node: it answers clients and other nodes, each in the decree of a register.
+//! Dispatches a node's requests, messages and timeouts to the decree of each register.
 
 use alloc::boxed::Box;
 
@@ -8,14 +8,13 @@ use crate::paxos::{self, Rules};
 use crate::protocol::{Data, Input, ProcessId, Step};
 use crate::replication::{Operation, Output, Request, Response};
 
-/// A step of a node.
 type NodeStep<'a, K, V, R> = Step<'a, Registers<K, V, R>, &'a mut State<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
     pub(super) fn on_input(&mut self, input: Input<Registers<K, V, R>>) {
         match input {
             Input::Start(durable) => self.start(durable),
-            // Strangers have no say.
+            // Ignore senders outside the cluster.
             Input::Receive { from, .. } if from.0 >= self.protocol.nodes => {}
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(timer) => self.on_timeout(timer),
@@ -114,7 +113,7 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
         }
     }
 
-    /// Opens a decree, with what the disk holds of it.
+    /// Starts the node's roles in a decree from their durable state.
     fn open(&mut self, key: &K, durable: &paxos::Durable<V>) -> Box<Decree<V>> {
         let mut decree = Box::new(self.protocol.blank(self.me));
         let mut step = self.step_in(key, &mut decree);
@@ -133,7 +132,8 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
         Step::new(self.protocol, self.me, state, self.effects)
     }
 
-    /// Takes a step in a decree whose chosen value the node does not know, and concludes the decree if it is known afterwards.
+    /// Runs `step` in an open decree. If the node learns the chosen value, it answers the pending
+    /// requests and discards the decree.
     fn in_decree(&mut self, key: K, step: impl FnOnce(&mut DecreeStep<'_, K, V, R>)) {
         let mut decree = match self.state.remove(&key) {
             Some(Register::Open(decree)) => decree,

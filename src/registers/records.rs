@@ -1,4 +1,4 @@
-//! The records on a node's disk, and their fold.
+//! The registers' log records, and the durable state that replaying them restores.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -19,7 +19,7 @@ pub enum Record<K, V> {
         /// The record of Paxos.
         record: paxos::Record<V>,
     },
-    /// Lazy: the chosen value, which replaces all other records of the decree.
+    /// The chosen value, which replaces all other records of the decree. Written lazily.
     Chosen {
         /// The register.
         key: K,
@@ -33,7 +33,7 @@ pub enum Record<K, V> {
 #[derive_where(Default)]
 pub struct Durable<K, V>(pub BTreeMap<K, Kept<V>>);
 
-/// The state that a node recovers of one register.
+/// The durable state of one register.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Kept<V> {
     /// The state of a decree whose chosen value the node does not know.

@@ -1,4 +1,4 @@
-//! The objects of which other processes may lack the last change.
+//! Tracks the changes that other processes have not acknowledged.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::fmt::{self, Debug};
@@ -10,7 +10,7 @@ use crate::protocol::ProcessId;
 /// The most objects that a process resends to another one at a time.
 const RESENT_MAX: usize = 1024;
 
-/// By process, the objects of which it has not acknowledged the last change. No set is empty.
+/// For each process, the objects whose latest change it has not acknowledged. No set is empty.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Behind<K>(BTreeMap<ProcessId, BTreeSet<K>>);
@@ -29,12 +29,12 @@ impl<K: Ord> Behind<K> {
         its.is_some_and(|its| its.contains(key))
     }
 
-    /// The processes that may lack something, each with the objects.
+    /// Each lagging process, with the objects that it has not acknowledged.
     pub fn iter(&self) -> impl Iterator<Item = (ProcessId, &BTreeSet<K>)> {
         self.0.iter().map(|(process, keys)| (*process, keys))
     }
 
-    /// An object has changed, and a process may lack that.
+    /// Records that `process` may lack the latest change to `key`.
     pub(super) fn insert(&mut self, process: ProcessId, key: K) {
         self.0.entry(process).or_default().insert(key);
     }

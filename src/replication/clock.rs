@@ -1,4 +1,4 @@
-//! Tags and vector clocks: what tells writes apart, and what says which of them a process has.
+//! Tags, which identify and order writes, and vector clocks, which summarise sets of writes.
 
 use alloc::collections::BTreeMap;
 use core::fmt::{self, Debug};
@@ -7,16 +7,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::ProcessId;
 
-/// The tag of a write. No two writes of an object have equal ones, and a write that has seen another one has the higher tag.
+/// A logical timestamp that is unique among the writes to an object. A write's tag is higher than
+/// the tags of the writes that it has observed.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tag {
-    /// Grows from write to write, from 1.
+    /// The logical time, starting at 1.
     pub number: u64,
     /// The process that has made the write.
     pub writer: ProcessId,
 }
 
-/// What was written, with the tag of its write.
+/// A value with the tag of its write.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tagged<V> {
     /// The tag.
@@ -25,7 +26,8 @@ pub struct Tagged<V> {
     pub value: V,
 }
 
-/// A vector clock: the number of writes of each process that are known. Whoever knows a write knows all earlier ones of its process.
+/// A vector clock, which counts the known writes of each process. The known writes of a process are
+/// always a prefix of its writes.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct VectorClock(BTreeMap<ProcessId, u64>);
 
@@ -35,32 +37,32 @@ impl VectorClock {
         self.0.get(&process).copied().unwrap_or(0)
     }
 
-    /// The writes of a process up to this number are known, and those that were.
+    /// Raises the entry of `process` to at least `number`.
     pub fn advance(&mut self, process: ProcessId, number: u64) {
         if number > self.number(process) {
             self.0.insert(process, number);
         }
     }
 
-    /// What either clock knows is known.
+    /// Takes the pointwise maximum of the two clocks.
     pub fn merge(&mut self, other: &Self) {
         for (&process, &number) in &other.0 {
             self.advance(process, number);
         }
     }
 
-    /// Whether all writes are known that the other clock knows.
+    /// Whether every entry is at least the corresponding entry of `other`.
     pub fn includes(&self, other: &Self) -> bool {
         let mut others = other.0.iter();
         others.all(|(process, number)| self.number(*process) >= *number)
     }
 
-    /// The number of all writes.
+    /// The sum of the entries, saturating at `u64::MAX`.
     pub fn total(&self) -> u64 {
         self.0.values().copied().fold(0, u64::saturating_add)
     }
 
-    /// The highest number of writes of one process.
+    /// The largest entry, or 0 if the clock is empty.
     pub fn highest(&self) -> u64 {
         self.0.values().copied().max().unwrap_or(0)
     }

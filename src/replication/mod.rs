@@ -1,16 +1,17 @@
-//! Replicated objects: copies that messages keep together, some closely and some not.
+//! Replicated objects, with guarantees from linearizability to eventual consistency.
 //!
-//! * [`quorum`] is registers that are read and written at quorums of replicas: those of Attiya, Bar-Noy and Dolev, which are
-//!   linearizable, and those with last-writer-wins clocks, which are not.
-//! * [`primary_backup`] is registers at a primary, with copies at backups that follow it. Without backups it is one copy.
-//! * [`log_based`] is registers on a log that all replicas share: the one way here that needs consensus.
-//! * [`operation_based`] is causal memory, and sets and registers whose copies become equal: each operation is delivered everywhere,
-//!   once and in causal order.
-//! * [`state_based`] is counters, sets and registers whose copies are merged, and become equal.
-//! * [`t_connected`] is registers that are linearizable while all messages arrive in time, and available while some do not.
+//! - [`quorum`]: registers that are read and written at quorums. The ABD variant (Attiya, Bar-Noy
+//!   and Dolev) is linearizable, and the last-writer-wins variant is not.
+//! - [`primary_backup`]: registers at a fixed primary, with zero or more backups.
+//! - [`log_based`]: registers on a replicated log. Only this protocol needs consensus.
+//! - [`operation_based`]: causal memory and operation-based CRDTs. Every replica applies each
+//!   operation once, in causal order.
+//! - [`state_based`]: state-based CRDTs, whose replicas converge by merging.
+//! - [`t_connected`]: registers that are always available, and linearizable while all messages
+//!   arrive in time.
 //!
-//! All take the same [`Request`]s, at any process, and answer with the same [`Output`]s. So one model of clients and one judge of
-//! histories do for all.
+//! All protocols accept the same [`Request`]s at any process, and respond with the same
+//! [`Output`]s. They therefore share one client model and one history checker.
 
 use core::fmt::{self, Debug};
 use core::num::NonZeroU16;
@@ -37,8 +38,8 @@ pub use durable::{Durable, Record};
 pub use number_limit::NumberLimit;
 pub use repeatable::{Origin, Repeatable};
 
-/// A number by which a client recognises the response to its request. At each process tickets increase from one request to the
-/// next, crashes notwithstanding.
+/// A request id, which matches a response to its request. At each process, tickets must increase
+/// from one request to the next, even across crashes.
 pub type Ticket = u64;
 
 /// A request to a replicated object. The response is an [`Output`] with the same ticket, from the same process.
@@ -82,7 +83,7 @@ pub struct Output<T> {
 /// The response of a replicated object.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Response<T> {
-    /// Of a write: it has taken effect.
+    /// The write has taken effect.
     Written,
     /// The object's value.
     Value(T),

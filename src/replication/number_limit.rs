@@ -1,18 +1,19 @@
-//! A limit on the numbers of writes, so that a forged one does not use up an object's numbers.
+//! A limit on sequence numbers, so that a forged message cannot exhaust them.
 
 use crate::protocol::{MISSED_MAX, NUMBER_MAX};
 
-/// The limit on the numbers that others may have given their writes.
+/// The limit on the sequence numbers that a process accepts from its peers.
 ///
-/// A number may exceed the highest one that the process has by 2^48. One that exceeds it by more is refused, and raises the limit by
-/// as much. So a forged message alone has no effect, but a message that is resent arrives, whatever number another process has believed.
+/// A received number may exceed the highest local one by up to 2^48. A higher number is rejected,
+/// but raises the limit by 2^48. A single forged message therefore cannot exhaust the numbers. A
+/// peer that really is far ahead keeps resending, and its message is eventually accepted.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct NumberLimit {
     raised: u64,
 }
 
 impl NumberLimit {
-    /// Whether another process may have come to this number, if this one has come to `held`.
+    /// Whether to accept `number`, given the highest local number `held`. May raise the limit.
     pub(super) fn allows(&mut self, number: u64, held: u64) -> bool {
         let limit = held.max(self.raised).saturating_add(MISSED_MAX);
         let allows = number <= limit.min(NUMBER_MAX);

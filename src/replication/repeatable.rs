@@ -1,4 +1,4 @@
-//! Requests that a process may resend, with their outcomes: so that none takes effect twice.
+//! Deduplication of forwarded requests, so that a resent request does not take effect twice.
 
 use alloc::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub struct Origin {
     pub process: ProcessId,
     /// The write's ticket.
     pub ticket: Ticket,
-    /// The lowest ticket to which the process had no response.
+    /// The process's lowest pending ticket when it sent the write.
     pub oldest: Ticket,
 }
 
@@ -23,22 +23,23 @@ pub struct Origin {
 #[derive_where(Default)]
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Repeatable<T> {
-    /// The lowest ticket without a response, as the process said with its latest request. The process resends no lower ticket.
+    /// The lowest pending ticket, as last reported by the process. It never resends a lower one.
     pub oldest: Ticket,
     /// The outcome of each request, by ticket.
     pub outcomes: BTreeMap<Ticket, T>,
 }
 
 impl<T> Repeatable<T> {
-    /// Records the outcome of a request, and removes the requests below `oldest`, which the process resends no more. Returns the outcomes
-    /// of the removed ones.
+    /// Records a request's outcome. Removes and returns the outcomes of the tickets below `oldest`,
+    /// which the process will not resend.
     pub(super) fn note(
         &mut self,
         ticket: Ticket,
         oldest: Ticket,
         outcome: T,
     ) -> impl Iterator<Item = T> + use<T> {
-        // This request has no response yet. A higher number is forged, and would make other writes of the process repetitions.
+        // This request is pending, so an `oldest` above its ticket must be forged. Accepting it
+        // would make the process's later writes look like duplicates.
         if oldest <= ticket {
             self.oldest = self.oldest.max(oldest);
         }

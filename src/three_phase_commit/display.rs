@@ -1,4 +1,4 @@
-//! What a person reads: in the Explorer, in counterexamples, in logs.
+//! Compact `Debug` output for the Explorer, counterexamples and logs.
 
 use alloc::borrow::ToOwned;
 use alloc::format;

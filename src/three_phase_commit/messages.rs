@@ -25,7 +25,7 @@ pub enum Message {
         /// The vote.
         vote: Vote,
     },
-    /// A coordinator reports that all have voted Yes: the outcome can be commit.
+    /// A coordinator announces that all participants have voted Yes.
     PreCommit {
         /// The transaction.
         transaction: TransactionId,
@@ -42,12 +42,13 @@ pub enum Message {
         /// The outcome.
         decision: Decision,
     },
-    /// A process informs another that all before it have failed, so that it coordinates the termination.
+    /// Elects the receiver to coordinate termination, because all processes with lower ids have
+    /// failed.
     Elected {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// A coordinator of the termination requests a process's standing.
+    /// The termination coordinator requests a process's state.
     StateRequest {
         /// The transaction.
         transaction: TransactionId,
@@ -86,24 +87,24 @@ impl Message {
 /// A timer of a process.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// Coordinator: votes are missing.
+    /// The coordinator's deadline for the votes.
     Deadline {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The process is undecided, and a response is missing: a message may have been lost.
+    /// An undecided process resends a message that has had no response.
     Resend {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The process is undecided, and has not heard of `process` for so long that it has failed.
+    /// The failure detector's timeout, after which an undecided process treats `process` as failed.
     Suspect {
         /// The transaction.
         transaction: TransactionId,
         /// The process that this timer declares failed.
         process: ProcessId,
     },
-    /// The process is recovering, and no other process has reported the outcome.
+    /// A recovering process asks for the outcome again.
     Inquire {
         /// The transaction.
         transaction: TransactionId,

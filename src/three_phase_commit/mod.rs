@@ -1,14 +1,15 @@
-//! Three-phase commit: atomic commit that does not block, where failures can be told from slowness.
+//! Three-phase commit: non-blocking atomic commit, assuming perfect failure detection.
 //!
 //! *Sources.* D. Skeen: *Nonblocking Commit Protocols*, SIGMOD 1981; P. Bernstein, V. Hadzilacos,
-//! N. Goodman: *Concurrency Control and Recovery in Database Systems*, 1987, §7.5, the variant that is followed
-//! here: with its termination protocol (TR1–TR4), its election in the order of ids, and its recovery.
+//! N. Goodman: *Concurrency Control and Recovery in Database Systems*, 1987, §7.5. This module
+//! follows the book, including its termination rules (TR1–TR4), its election in order of ids, and
+//! its recovery.
 //!
 //! # One transaction
 //!
 //! ```text
 //! application        coordinator (0)                        participant (1 …)
-//! Begin          →   names it, Begun
+//! Begin          →   assigns an id; Begun
 //! Work           →                                          Working
 //! Commit         →   forces Prepared; Prepare to each   →   forces Prepared, votes Yes, is now uncertain
 //!                    all Yes: PreCommit to each         →   is now committable, acknowledges
@@ -16,31 +17,34 @@
 //!                    forces Committed; Commit           →   forces Committed
 //! ```
 //!
-//! A vote No, or a participant that fails before it votes, aborts.
+//! The transaction aborts if a participant votes No, or fails before it votes.
 //!
-//! # Why it does not block, and what for
+//! # Why it does not block, and at what cost
 //!
-//! *No process is committed while another that is operational is uncertain.* So when the coordinator fails, the
-//! operational participants can decide among themselves: they elect the one with the smallest id, which asks
-//! where all stand; if nobody is committable nobody has committed, and it aborts (TR3), else it makes all
-//! committable, and commits (TR4). It costs one more round of messages. And it holds only where a process that
-//! is suspected *has* failed: if a timer errs, or the network parts, those who suspect each other decide each
-//! on its own, and differently.
+//! *No process commits while an operational process is uncertain.* If the coordinator fails, the
+//! operational participants can therefore decide without it. They elect the one with the smallest
+//! id, which collects their states. If all are uncertain, no process has committed, so it aborts
+//! (TR3). If one is committable, it makes the others committable and then commits (TR4).
 //!
-//! A process that has failed while it was undecided does not know what the others have done since. When it comes
-//! up it asks everybody for the outcome until somebody knows it; to all others its question says that it has
-//! failed. Until then it neither coordinates nor is counted. If every process has failed while it was
-//! undecided, all ask and nobody knows, and they wait for ever: the book's way out of total failure (who failed last
-//! is remembered on disk, and may terminate) is left out.
+//! This costs an extra round of messages, and is safe only if every suspected process *has* failed.
+//! After a false suspicion or a partition, processes may reach different decisions.
 //!
-//! That a suspicion is right is *assumed*, as in the book, and not made sure of here: a time-out must be longer than
-//! whatever an operational process may still be waiting for, other processes' time-outs included. Nor is there a
-//! time-out for work that is never prepared: as in two-phase commit the application ends what it has begun.
+//! A process that crashes while undecided does not know what the others have done since. After
+//! restarting, it asks all of them for the outcome until one knows it. Its inquiry also shows that
+//! it has failed, and it takes no part in termination. If every process crashes while undecided,
+//! all block forever. The book recovers from such a total failure by identifying the last process
+//! to fail, but that is not implemented here.
 //!
-//! Outcomes are kept: a process that comes up may ask for any of them.
+//! As in the book, accurate failure detection is *assumed*, not enforced. A timeout must exceed the
+//! longest wait of any operational process, including waits for other processes' timeouts. Work
+//! that is never prepared has no timeout, so the application must finish every transaction that it
+//! begins.
 //!
-//! The modules, in the order in which to read them: [`Rules`] names every decision with its source, [`Message`] and [`State`] are
-//! the vocabulary, `phases` is the protocol when no process fails, `termination` when some do, [`Durable`] the contents of disks.
+//! Outcomes are kept forever, because a recovering process may ask for any of them.
+//!
+//! Start reading at [`Rules`], which gives each rule with its source, and then at [`Message`] and
+//! [`State`]. The module `phases` covers runs without failures, and `termination` handles failures.
+//! [`Durable`] is the state on disk.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -66,7 +70,7 @@ pub use records::{Durable, Record, Remembered};
 pub use rules::{Published, Rules, Termination};
 pub use state::{Progress, Round, Standing, State, Undecided};
 
-/// Three-phase commit: who takes part, and the rules. Production uses the [`Published`] rules.
+/// The configuration of three-phase commit. Production uses the [`Published`] rules.
 #[derive(Clone, Copy, Debug)]
 pub struct ThreePhaseCommit<R = Published> {
     participants: u16,
@@ -74,18 +78,18 @@ pub struct ThreePhaseCommit<R = Published> {
 }
 
 impl ThreePhaseCommit {
-    /// A coordinator and `participants` participants, by the published rules.
+    /// Creates a coordinator and `participants` participants, with the published rules.
     ///
     /// # Errors
     ///
-    /// If there would be no participant, or more than ids.
+    /// If `participants` is zero, or exceeds the available process ids.
     pub fn new(participants: usize) -> Result<Self, ConfigurationError> {
         Self::with_rules(participants, Published)
     }
 }
 
 impl<R: Rules> ThreePhaseCommit<R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -181,7 +185,7 @@ fn transaction<R: Rules>(input: &Input<ThreePhaseCommit<R>>) -> Option<Transacti
             | Request::Abort(transaction)
             | Request::Abandon(transaction),
         ) => Some(*transaction),
-        // It has no timers yet.
+        // These inputs name no transaction, and a new transaction has no timers.
         Input::Submit(Request::Begin) | Input::Start(_) | Input::Durable(_) => None,
     }
 }
@@ -213,7 +217,7 @@ impl<R: Rules> Protocol for ThreePhaseCommit<R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        // Nobody but whoever comes up changes the timers of more than one transaction.
+        // Only a start changes the timers of more than one transaction.
         let transaction = transaction(&input);
         let is_start = matches!(input, Input::Start(_));
         let timers = |state: &State| match transaction {
@@ -226,7 +230,7 @@ impl<R: Rules> Protocol for ThreePhaseCommit<R> {
             match input {
                 Input::Start(durable) => step.start(durable),
                 Input::Submit(Request::Begin) => step.begin(),
-                // Strangers have no say, and get no response.
+                // Ignore messages that do not come from another member of the cluster.
                 Input::Receive { from, .. } if from.index() >= self.processes() || from == me => {}
                 input => {
                     if let Some(transaction) = transaction {

@@ -9,8 +9,9 @@
 //! phase              1: votes        2: acknowledgements     3: the decision
 //! ```
 //!
-//! The coordinator moves a phase ahead of the participants. No process is committed while an operational one is uncertain: this
-//! is what the second phase is for, and what [`termination`](super::termination) relies on.
+//! The coordinator is one phase ahead of the participants. The second phase ensures that no process
+//! commits while an operational process is uncertain. [`termination`](super::termination) relies on
+//! this invariant.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -61,7 +62,7 @@ impl<R: Rules> TransactionStep<'_, R> {
     }
 
     pub(super) fn on_message(&mut self, from: ProcessId, message: Message) {
-        // A process that does not take part has no say.
+        // Ignore senders that do not take part in this transaction.
         if let Some(
             Progress::Undecided(Undecided { participants, .. })
             | Progress::Recovering { participants },
@@ -92,7 +93,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The application requests a commit: the first phase begins. A request for what is decided already is answered again.
+    /// Begins the first phase. If the transaction is already decided, outputs the decision again.
     fn on_commit_request(&mut self, participants: BTreeSet<ProcessId>) {
         let transaction = self.state.id;
         match self.state.standing() {
@@ -123,7 +124,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.state.set(Progress::Undecided(undecided));
     }
 
-    /// The first phase: a participant votes. Its promise is durable before a Yes is sent, its abort before a No.
+    /// The participant votes. It forces Prepared before a Yes, and Aborted before a No.
     fn on_prepare(&mut self, from: ProcessId, participants: BTreeSet<ProcessId>) {
         let is_asked = from == COORDINATOR && participants.contains(&self.me);
         if !is_asked || !self.are_participants(&participants) {
@@ -134,7 +135,7 @@ impl<R: Rules> TransactionStep<'_, R> {
             return;
         };
         match (vote, self.state.progress()) {
-            // The participant repeats its Yes, unless it has come to follow another coordinator since.
+            // The participant repeats its Yes, unless it now follows another coordinator.
             (Vote::Yes, Some(Progress::Undecided(undecided))) => {
                 if undecided.coordinator != COORDINATOR {
                     return;
@@ -184,7 +185,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// Votes are missing for too long. No process is committable yet, so that the coordinator may abort.
+    /// The votes have timed out. The coordinator may abort, because no process is committable yet.
     pub(super) fn on_deadline(&mut self) {
         if let Some(undecided) = self.state.undecided()
             && let Some(Round::Votes { yes }) = &undecided.round
@@ -194,8 +195,8 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The second phase, of the original coordinator or of the termination protocol's: all processes that are uncertain become
-    /// committable, the coordinator first.
+    /// Begins the second phase, in a normal run or during termination. The coordinator becomes
+    /// committable, and sends PreCommit to the uncertain processes.
     pub(super) fn pre_commit(&mut self) {
         let transaction = self.state.id;
         let Some(undecided) = self.state.undecided() else {
@@ -256,7 +257,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// A coordinator decides. The decision is durable before any process learns of it; all operational ones are informed.
+    /// The coordinator forces its decision, and then sends it to all operational processes.
     pub(super) fn decide(&mut self, decision: Decision) {
         let (me, transaction) = (self.me, self.state.id);
         let Some(undecided) = self.state.undecided() else {
@@ -267,18 +268,18 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.send_all(informed, &decided(transaction, decision));
     }
 
-    /// The process decides, and informs only the application. The record is forced: after a crash has forgotten the transaction,
-    /// the network may still deliver a Prepare, and the application may redo the work.
+    /// Decides, and informs only the application. The record is forced. Otherwise a crash could
+    /// erase an abort, and redone work and a delayed Prepare could then lead to a Yes.
     pub(super) fn settle(&mut self, decision: Decision) {
         self.persist(record(self.state.id, decision));
         self.finish(decision);
     }
 
-    /// Another process reports the outcome. The record of an abort is not forced: if a crash loses it, the process is recovering,
-    /// or does not know the transaction, as before.
+    /// Adopts the outcome that another process reports. An abort is not forced. If a crash loses
+    /// the record, the process either inquires again or does not know the transaction.
     fn on_decision(&mut self, decision: Decision) {
         let standing = self.state.standing();
-        // No other process decides on what the coordinator is still working on.
+        // No other process can have decided before the coordinator requests votes.
         if self.me == COORDINATOR && standing == Standing::Working {
             return;
         }
@@ -297,7 +298,8 @@ impl<R: Rules> TransactionStep<'_, R> {
                 self.append(record(self.state.id, decision));
                 self.finish(decision);
             }
-            // The transaction is finished or unknown. A commit without this process's Yes is sent by no correct process.
+            // Either the transaction is finished or unknown, or this is a Commit without this
+            // process's Yes, which no correct process sends.
             _ => {}
         }
     }

@@ -1,7 +1,7 @@
-//! What processes write to their disks, and what a disk holds.
+//! The log records of three-phase commit, and the durable state that replaying them restores.
 //!
-//! That a process is committable is not written: whoever fails while it is undecided learns the outcome from
-//! the others, so that nobody would read it.
+//! The committable state is not logged. Recovery would not use it, because a process that crashes
+//! while undecided learns the outcome from the others.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -14,26 +14,27 @@ use crate::protocol::{DiskState, ProcessId};
 /// A record of the log.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record {
-    /// Coordinator, forced at each start: it names transactions in this epoch.
+    /// The coordinator's new epoch for transaction ids. Forced at each start.
     Started {
         /// The epoch.
         epoch: u64,
     },
-    /// Forced: by the coordinator before it asks for votes, by a participant before it votes Yes. From here
-    /// on the process cannot decide on its own when it has failed, and these are whom it asks.
+    /// Forced by the coordinator before it requests votes, and by a participant before it votes
+    /// Yes. After a crash, the process cannot decide unilaterally, and must ask the others.
     Prepared {
         /// The transaction.
         transaction: TransactionId,
         /// The participants, without the coordinator.
         participants: BTreeSet<ProcessId>,
     },
-    /// Forced: the outcome is commit. That it is forced keeps what was told through a failure of all; as long as one
-    /// process never fails, the others could learn it again.
+    /// The transaction committed. The record is forced, so that a reported outcome survives a total
+    /// failure. After a partial failure, a surviving process could supply the outcome.
     Committed {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Forced if the process decides it, lazy if it was told: the outcome is abort.
+    /// The transaction aborted. The record is forced if this process made the decision, and lazy if
+    /// it received the decision.
     Aborted {
         /// The transaction.
         transaction: TransactionId,
@@ -45,11 +46,11 @@ pub enum Record {
 pub struct Durable {
     /// The coordinator's last epoch, 0 if it never started.
     pub epoch: u64,
-    /// Where transactions stand.
+    /// The durable status of each transaction.
     pub transactions: BTreeMap<TransactionId, Remembered>,
 }
 
-/// Where a transaction stands on a disk.
+/// The durable status of a transaction.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub enum Remembered {
     /// Undecided.
@@ -57,9 +58,9 @@ pub enum Remembered {
         /// The participants, without the coordinator.
         participants: BTreeSet<ProcessId>,
     },
-    /// Finished.
+    /// The transaction committed.
     Committed,
-    /// Finished.
+    /// The transaction aborted.
     Aborted,
 }
 

@@ -1,4 +1,4 @@
-//! The state of a process, and its timers: a function of the rest.
+//! The state of a process, and the timers that are derived from it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec;
@@ -12,7 +12,8 @@ use crate::protocol::ProcessId;
 /// A process's state.
 #[derive(Clone, Default, Eq, Hash, PartialEq)]
 pub struct State {
-    /// The epoch of the ids that the coordinator assigns, from 1: its starts are counted. A participant's is 0.
+    /// The epoch of new transaction ids. It counts the coordinator's starts from 1, and is 0 at a
+    /// participant.
     pub epoch: u64,
     /// How many ids of this epoch the coordinator has assigned.
     pub begun: u64,
@@ -25,9 +26,9 @@ pub struct State {
 pub enum Progress {
     /// The application is working. Volatile.
     Working,
-    /// The process takes part in the commitment, and knows no outcome.
+    /// The process is running the commit protocol, and does not know the outcome.
     Undecided(Undecided),
-    /// The process has failed since it took part, and asks for the outcome.
+    /// The process crashed while undecided, and is asking for the outcome.
     Recovering {
         /// The participants, without the coordinator.
         participants: BTreeSet<ProcessId>,
@@ -47,7 +48,7 @@ pub struct Undecided {
     pub is_committable: bool,
     /// The coordinator that the process follows; itself, if it coordinates.
     pub coordinator: ProcessId,
-    /// The processes that are known to have failed, and all before the coordinator.
+    /// The processes that are considered failed, including all with a lower id than `coordinator`.
     pub failed: BTreeSet<ProcessId>,
     /// The round of messages that the process collects responses to, if it coordinates.
     pub round: Option<Round>,
@@ -73,7 +74,7 @@ pub enum Round {
     },
 }
 
-/// The standing of any transaction at a process, remembered or not.
+/// A transaction's state at a process. Unlike [`Progress`], it covers unknown transactions.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Standing {
     /// The process does not remember it: no work was begun, or a crash has lost the work.
@@ -84,7 +85,7 @@ pub enum Standing {
     Uncertain,
     /// All have voted Yes.
     Committable,
-    /// The process has failed since it took part, and knows no outcome.
+    /// The process crashed while undecided, and does not know the outcome.
     Recovering,
     /// Committed.
     Committed,
@@ -157,7 +158,7 @@ fn standing(progress: Option<&Progress>) -> Standing {
     }
 }
 
-/// The part of the state that belongs to one transaction: all that most steps read or change.
+/// A view of one transaction's state. Most steps need nothing else.
 pub(super) struct InTransaction<'a> {
     pub id: TransactionId,
     all: &'a mut BTreeMap<TransactionId, Progress>,
@@ -223,7 +224,8 @@ impl Undecided {
         self.operational().any(|operational| operational == process)
     }
 
-    /// The operational processes that the transaction waits for: the coordinator, or those that have not responded to it.
+    /// The operational processes that this process waits for. A participant waits for its
+    /// coordinator, and a coordinator waits for the processes that have not responded.
     pub(super) fn awaited(&self) -> impl Iterator<Item = ProcessId> + use<'_> {
         self.operational().filter(|process| match &self.round {
             None => *process == self.coordinator,
@@ -233,7 +235,7 @@ impl Undecided {
         })
     }
 
-    /// Follows a coordinator. All processes before it have failed: their messages are ignored from now on.
+    /// Follows `coordinator`, and treats all processes with lower ids as failed.
     pub(super) fn follow(&mut self, coordinator: ProcessId) {
         let before = everybody(&self.participants).filter(|&process| process < coordinator);
         self.failed.extend(before);

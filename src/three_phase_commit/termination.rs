@@ -8,7 +8,7 @@
 //! rule   reports                                     decision
 //! TR1    one is aborted                              abort
 //! TR2    one is committed                            commit
-//! TR3    all are uncertain                           abort: so no process, failed ones included, has committed
+//! TR3    all are uncertain                           abort (no process can have committed)
 //! TR4    one is committable, none is committed       the second phase again; then commit
 //! ```
 
@@ -20,7 +20,7 @@ use super::{COORDINATOR, Decision, Message, Progress, Round, Rules, Standing, Te
 use crate::protocol::ProcessId;
 
 impl<R: Rules> TransactionStep<'_, R> {
-    /// A process has failed: this one suspects it, or it has said so itself.
+    /// Handles the failure of `process`, detected by a timeout or by its inquiry after a restart.
     pub(super) fn on_failure(&mut self, process: ProcessId) {
         let Some(undecided) = self.state.undecided() else {
             return;
@@ -58,8 +58,8 @@ impl<R: Rules> TransactionStep<'_, R> {
                 undecided.follow(process);
                 self.send(process, Message::Elected { transaction });
             }
-            // The process has followed a later coordinator although it had not failed itself, and that one has failed: some
-            // suspicion was wrong.
+            // This process followed a coordinator with a higher id than its own, and no successor
+            // is left. Only a false suspicion leads here.
             None => {}
         }
     }
@@ -72,7 +72,7 @@ impl<R: Rules> TransactionStep<'_, R> {
                     self.terminate();
                 }
             }
-            // This process has failed, too: its inquiry says so.
+            // This process has failed too. The sender will learn that from its inquiry.
             Some(Progress::Recovering { .. }) => {}
             None | Some(Progress::Working | Progress::Committed | Progress::Aborted) => {
                 self.send_outcome(from);
@@ -104,7 +104,9 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
         match self.state.standing() {
             Standing::Recovering => return,
-            // A process that has not voted aborts, and reports that. The coordinator remembers what it has asked votes on.
+            // A participant that has not voted aborts, and reports the abort. The original
+            // coordinator ignores the request, because it never requested votes on this
+            // transaction.
             Standing::Unknown | Standing::Working if self.me == COORDINATOR => return,
             Standing::Unknown | Standing::Working => self.settle(Decision::Abort),
             Standing::Uncertain
@@ -156,7 +158,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// A process that has failed, and is up again, asks all others for the outcome.
+    /// A recovering process asks all others for the outcome.
     pub(super) fn ask_for_outcome(&mut self) {
         let (me, transaction) = (self.me, self.state.id);
         if let Some(Progress::Recovering { participants }) = self.state.progress() {
@@ -174,7 +176,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// A process asks for the outcome: so it has failed.
+    /// Only a recovering process inquires, so an inquiry also shows that its sender has failed.
     pub(super) fn on_inquire(&mut self, from: ProcessId) {
         self.on_failure(from);
         self.send_outcome(from);
@@ -187,7 +189,8 @@ impl<R: Rules> TransactionStep<'_, R> {
             return;
         };
         if matches!(standing, Standing::Unknown | Standing::Working) {
-            // The coordinator remembers what it has asked votes on.
+            // The coordinator never requested votes on this transaction, so no process can be
+            // waiting for the outcome.
             if self.me == COORDINATOR {
                 return;
             }
@@ -196,7 +199,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.send(to, decided(self.state.id, decision));
     }
 
-    /// A response is missing: it, or the message that it responds to, may have been lost, or the receiver has crashed.
+    /// Resends the current round's message to the processes that have not responded.
     pub(super) fn resend(&mut self) {
         let transaction = self.state.id;
         let Some(undecided) = self.state.undecided() else {

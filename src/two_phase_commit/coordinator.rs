@@ -1,4 +1,4 @@
-//! The coordinator: collects votes, decides, and sees a commit through.
+//! The coordinator, which collects votes, decides, and resends a commit until it is acknowledged.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -9,14 +9,13 @@ use super::{
 };
 use crate::protocol::{Input, Permute, ProcessId, Step};
 
-/// A step of the coordinator.
 pub(super) type CoordinatorStep<'a, R> = Step<'a, TwoPhaseCommit<R>, &'a mut Coordinator>;
 
-/// The coordinator's state: the transactions that it has begun and not forgotten. It forgets an aborted one at once, a
-/// committed one when all participants have acknowledged.
+/// The coordinator's state. It forgets an aborted transaction immediately, and a committed one when
+/// all participants have acknowledged the commit.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Coordinator {
-    /// The epoch of the ids that the coordinator assigns, from 1: its starts are counted.
+    /// The epoch of new transaction ids. It counts the coordinator's starts from 1.
     pub epoch: u64,
     /// How many ids of this epoch are assigned.
     pub begun: u64,
@@ -129,7 +128,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(Timer::Deadline(transaction)) => self.on_deadline(transaction),
             Input::Timeout(Timer::Resend(transaction)) => self.resend_commit(transaction),
-            // A participant's timer, and a report that a coordinator never requests.
+            // The coordinator never sets this timer or requests durability reports.
             Input::Timeout(Timer::Inquire(_)) | Input::Durable(_) => {}
         }
     }
@@ -141,7 +140,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
                 transaction,
                 participants,
             } => self.on_commit_request(transaction, participants),
-            // A coordinator remembers no abort: it presumes them.
+            // Under presumed abort, the coordinator records neither, so the two are equivalent.
             Request::Abort(transaction) | Request::Abandon(transaction) => {
                 match self.state.phase(transaction) {
                     Some(Phase::Working | Phase::Voting) => self.abort(transaction, None),
@@ -158,7 +157,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
             Message::Vote { transaction, vote } => self.on_vote(from, transaction, vote),
             Message::Acknowledge { transaction } => self.on_acknowledge(from, transaction),
             Message::Inquire { transaction } => self.on_inquire(from, transaction),
-            // For participants: no correct process sends these to the coordinator.
+            // Correct processes send these messages only to participants.
             Message::Prepare { .. } | Message::Decision { .. } => {}
         }
     }
@@ -183,7 +182,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         self.emit(Output::Begun(transaction));
     }
 
-    /// The application requests a commit: the first phase begins. A request for what is committed already is answered again.
+    /// Begins the first phase. If the transaction is already committed, outputs the decision again.
     fn on_commit_request(&mut self, transaction: TransactionId, participants: BTreeSet<ProcessId>) {
         match self.state.phase(transaction) {
             Some(Phase::Working) => {}
@@ -211,7 +210,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
             };
             self.send(participant, prepare);
         }
-        // Until now the deadline was for the work; from now on it is for the votes.
+        // Restart the deadline, which now applies to the votes instead of the work.
         self.set_timer(Timer::Deadline(transaction));
         let yes = BTreeSet::new();
         let progress = Progress::Voting { participants, yes };
@@ -219,7 +218,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
     }
 
     fn on_vote(&mut self, from: ProcessId, transaction: TransactionId, vote: Vote) {
-        // A late vote has no effect, nor has one of a process that does not take part.
+        // Ignore late votes, and votes from processes outside the transaction.
         let Some(Progress::Voting { participants, yes }) =
             self.state.transactions.get_mut(&transaction)
         else {
@@ -240,7 +239,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// The transaction is undecided for too long.
+    /// The work or the votes have timed out.
     fn on_deadline(&mut self, transaction: TransactionId) {
         match self.state.transactions.get_mut(&transaction) {
             Some(Progress::Voting { participants, yes })
@@ -277,8 +276,8 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// Aborts. The coordinator writes nothing and remembers nothing: an inquiry is answered with abort. Participants that may be
-    /// in doubt are informed at once, which spares them the inquiry; the one that has voted No knows.
+    /// Aborts and forgets the transaction without writing a record (presumed abort). Participants
+    /// that may be in doubt are notified, so that they need not inquire.
     fn abort(&mut self, transaction: TransactionId, voted_no: Option<ProcessId>) {
         let progress = self.state.transactions.remove(&transaction);
         if let Some(Progress::Voting { participants, .. }) = progress {

@@ -1,4 +1,4 @@
-//! What a person reads: in the Explorer, in counterexamples, in logs.
+//! Compact `Debug` output for the Explorer, counterexamples and logs.
 
 use alloc::borrow::ToOwned;
 use alloc::format;
@@ -21,8 +21,8 @@ impl Debug for Message {
                 if !peers.is_empty() {
                     write!(f, ", peers {peers:?}")?;
                 }
-                // Retiring everything below the transaction itself is what is always said of the
-                // only transaction under way.
+                // Omit the watermark in the common case, in which no older transaction is in
+                // progress.
                 if retired_below != transaction {
                     write!(f, ", retired below {retired_below}")?;
                 }

@@ -3,42 +3,43 @@
 //! *Sources.* C. Mohan, B. Lindsay, R. Obermarck: *Transaction Management in the R\* Distributed Database
 //! Management System*, ACM TODS 11(4), 1986 (presumed abort: §3); P. Bernstein, V. Hadzilacos,
 //! N. Goodman: *Concurrency Control and Recovery in Database Systems*, 1987, chapter 7 (two-phase commit
-//! and its time-outs: §7.4, cooperative termination: §7.4); J. Gray, L. Lamport: *Consensus on
+//! and its timeouts: §7.4, cooperative termination: §7.4); J. Gray, L. Lamport: *Consensus on
 //! Transaction Commit*, ACM TODS 31(1), 2006.
 //!
 //! # One transaction
 //!
 //! ```text
 //! application        coordinator (0)                        participant (1 …)
-//! Begin          →   names it, Begun
+//! Begin          →   assigns an id; Begun
 //! Work           →                                          Working
 //! Commit         →   Prepare to each participant        →   forces Prepared, votes Yes, is now in doubt
 //!                    all Yes: forces Commit; Commit     →   forces Committed, acknowledges
 //!                    all acknowledged: writes End lazily and forgets
 //! ```
 //!
-//! A vote No, or a vote that does not come in time, aborts: the coordinator forgets the transaction
-//! without writing anything, tells those who may have voted Yes, and answers whoever asks later with
-//! abort, because it does not know the transaction: *presumed abort*. A participant forces its own abort
-//! before anyone learns of it; an abort that it is told is written lazily. A committed transaction of *n*
-//! participants costs 2n+1 forced writes.
+//! The transaction aborts if a participant votes No or a vote times out. The coordinator notifies
+//! the participants that may have voted Yes, and forgets the transaction without writing a record.
+//! It answers any inquiry about an unknown transaction with Abort (*presumed abort*).
 //!
-//! # What never happens, and why
+//! A participant forces a unilateral abort before revealing it, but writes an abort that it
+//! receives lazily. A committed transaction with *n* participants costs 2n+1 forced writes.
 //!
-//! * **A participant votes Yes only for work that it still has.** Work is volatile until Prepared is
-//!   durable; a Prepare for a transaction that a participant does not know is answered No, and that No is
-//!   forced, so that work redone later cannot turn it into a Yes.
-//! * **A finished transaction is never prepared again**, though networks deliver late: outcomes are kept
-//!   until the coordinator says, on its Prepares, that it has decided every transaction below some id,
-//!   and needs no acknowledgement of them from this participant. The participant then retires them all
-//!   with one record: it forgets outcomes below the *watermark* and refuses every transaction below it
-//!   that it does not know. Under cooperative termination, the watermark also waits for the
-//!   acknowledgements of the other participants ([`Rules::keeps_for_peers`]).
-//! * **An id is never reused**: it is the coordinator's *epoch*, forced at each start before any id of it is
-//!   told, and a number within it.
+//! # Guarantees
 //!
-//! The modules, in the order in which to read them: [`Rules`] names every decision with its source,
-//! [`Coordinator`] and [`Participant`] are the two roles, [`Durable`] is what their disks hold.
+//! - **A participant votes Yes only for work that it still has.** Work is volatile until Prepared
+//!   is durable. A participant votes No on a transaction that it does not know. It forces that
+//!   abort, so that redoing the work cannot turn the vote into a Yes.
+//! - **A finished transaction is never prepared again**, even if a Prepare arrives late. Each
+//!   Prepare carries a *watermark*. The coordinator has decided every transaction below the
+//!   watermark, and needs no more acknowledgements of them from this participant. The participant
+//!   *retires* those transactions with one record: it forgets their outcomes, and refuses every
+//!   unknown transaction below the watermark. Under cooperative termination, the watermark also
+//!   waits for the other participants' acknowledgements ([`Rules::keeps_for_peers`]).
+//! - **An id is never reused.** It consists of the coordinator's *epoch* and a sequence number. The
+//!   coordinator forces a new epoch at each start, before it reveals any id from that epoch.
+//!
+//! Start reading at [`Rules`], which gives each rule with its source. [`Coordinator`] and
+//! [`Participant`] are the two roles, and [`Durable`] is their state on disk.
 
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -73,7 +74,8 @@ pub enum Message {
         /// The peers that the participant may ask when in doubt: the other participants under cooperative termination, none
         /// otherwise.
         peers: BTreeSet<ProcessId>,
-        /// The coordinator will never again ask about an id below this one that is not prepared.
+        /// The watermark: the participant may forget the outcomes of all transactions below this
+        /// id.
         retired_below: TransactionId,
     },
     /// A participant votes.
@@ -83,7 +85,7 @@ pub enum Message {
         /// The vote.
         vote: Vote,
     },
-    /// The outcome: told by the coordinator, or in answer to an inquiry.
+    /// The outcome, announced by the coordinator or sent in response to an inquiry.
     Decision {
         /// The transaction.
         transaction: TransactionId,
@@ -119,11 +121,11 @@ impl Message {
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 #[permute(no_ids)]
 pub enum Timer {
-    /// Coordinator: the transaction is still undecided.
+    /// The coordinator's deadline for the work, and then for the votes.
     Deadline(TransactionId),
-    /// Coordinator: somebody has not acknowledged the commit.
+    /// The coordinator resends Commit to the participants that have not acknowledged it.
     Resend(TransactionId),
-    /// Participant: in doubt, and nothing heard.
+    /// A participant in doubt asks for the outcome.
     Inquire(TransactionId),
 }
 
@@ -136,7 +138,7 @@ pub enum State {
     Participant(Participant),
 }
 
-/// Two-phase commit: who takes part, and the rules. Production uses the [`Published`] rules.
+/// The configuration of two-phase commit. Production uses the [`Published`] rules.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommit<R = Published> {
     participants: u16,
@@ -145,19 +147,19 @@ pub struct TwoPhaseCommit<R = Published> {
 }
 
 impl TwoPhaseCommit {
-    /// A coordinator and `participants` participants, without cooperative termination, by the
-    /// published rules.
+    /// Creates a coordinator and `participants` participants, with the published rules and without
+    /// cooperative termination.
     ///
     /// # Errors
     ///
-    /// If there would be no participant, or more than ids.
+    /// If `participants` is zero, or exceeds the available process ids.
     pub fn new(participants: usize) -> Result<Self, ConfigurationError> {
         Self::with_rules(participants, Published)
     }
 }
 
 impl<R: Rules> TwoPhaseCommit<R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -194,7 +196,7 @@ impl<R: Rules> TwoPhaseCommit<R> {
 }
 
 impl State {
-    /// The transaction whose timer an input may change, if it is one.
+    /// The transaction whose timer the input may change, if there is exactly one.
     fn transaction<R: Rules>(&self, input: &Input<TwoPhaseCommit<R>>) -> Option<TransactionId> {
         match (input, self) {
             (Input::Receive { message, .. }, _) => Some(message.transaction()),
@@ -258,13 +260,13 @@ impl<R: Rules> Protocol for TwoPhaseCommit<R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        // Only processes of this system have a say, or get an answer.
+        // Ignore senders outside the cluster.
         if let Input::Receive { from, .. } = input
             && from.index() >= self.processes()
         {
             return;
         }
-        // Nobody but whoever comes up changes the timers of more than one transaction.
+        // Only a start changes the timers of more than one transaction.
         let transaction = state.transaction(&input);
         let is_start = matches!(input, Input::Start(_));
         let timers = |state: &State| match transaction {

@@ -10,7 +10,6 @@ use super::{
 };
 use crate::protocol::{Input, Permute, ProcessId, Step};
 
-/// A step of a participant.
 pub(super) type ParticipantStep<'a, R> = Step<'a, TwoPhaseCommit<R>, &'a mut Participant>;
 
 /// A participant's state: the transactions that it works on, is prepared for, or has finished and not retired.
@@ -38,12 +37,12 @@ pub enum Status {
     Aborted,
 }
 
-/// The standing of any transaction at a participant, remembered or not.
+/// A transaction's state at a participant. Unlike [`Status`], it covers unknown transactions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Standing {
     /// The participant does not remember it: no work was begun, or a crash has lost the work.
     Unknown,
-    /// The participant does not remember it, but may have forgotten its outcome.
+    /// The transaction is unknown and below the watermark, so its outcome may have been forgotten.
     Retired,
     /// The application is working.
     Working,
@@ -94,7 +93,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
             Input::Submit(request) => self.on_request(request),
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(Timer::Inquire(transaction)) => self.inquire(transaction),
-            // The coordinator's timers, and a report that a participant never requests.
+            // A participant never sets these timers or requests durability reports.
             Input::Timeout(Timer::Deadline(_) | Timer::Resend(_)) | Input::Durable(_) => {}
         }
     }
@@ -123,7 +122,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
                 peers,
                 retired_below,
             } if from == COORDINATOR => {
-                // The coordinator has not finished this transaction.
+                // This transaction is still in progress, so a valid watermark cannot exceed its id.
                 self.retire(retired_below.min(transaction));
                 self.on_prepare(transaction, peers);
             }
@@ -134,7 +133,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
             Message::Inquire { transaction } if self.protocol.is_participant(from) => {
                 self.on_peer_inquire(from, transaction);
             }
-            // For the coordinator, or not from it: no correct process sends these to a participant.
+            // No correct process sends these messages: the sender or the receiver has the wrong
+            // role.
             Message::Prepare { .. }
             | Message::Inquire { .. }
             | Message::Vote { .. }
@@ -166,7 +166,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
                 Status::Prepared { .. } => Output::Prepared(transaction),
                 Status::Committed => Output::Decided(transaction, Decision::Commit),
                 Status::Aborted => Output::Decided(transaction, Decision::Abort),
-                // Never written.
+                // This status is never written to disk.
                 Status::Working => continue,
             });
         }
@@ -185,7 +185,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.emit(output);
     }
 
-    /// The first phase: the participant votes. Its promise is durable before a Yes is sent, its abort before a No.
+    /// The participant votes. It forces Prepared before a Yes, and Aborted before a No.
     fn on_prepare(&mut self, transaction: TransactionId, peers: BTreeSet<ProcessId>) {
         let standing = self.standing(transaction);
         let Some(vote) = self.protocol.rules.vote(standing) else {
@@ -220,13 +220,14 @@ impl<R: Rules> ParticipantStep<'_, R> {
             (Decision::Commit, Standing::Committed | Standing::Retired) => {
                 self.send(COORDINATOR, Message::Acknowledge { transaction });
             }
-            // Not forced: if a crash loses the record, the transaction is unknown, or in doubt and aborted again.
+            // The record is lazy. If a crash loses it, the participant either does not know the
+            // transaction, or inquires and learns of the abort again.
             (Decision::Abort, Standing::Prepared | Standing::Working) => {
                 self.append(Record::Aborted { transaction });
                 self.finish(transaction, decision);
             }
-            // There is nothing to abort. A commit without this participant's Yes is sent by no correct coordinator, and is
-            // ignored.
+            // Either there is nothing to abort, or this is a Commit without this participant's Yes,
+            // which no correct coordinator sends.
             (
                 Decision::Abort,
                 Standing::Unknown | Standing::Retired | Standing::Committed | Standing::Aborted,
@@ -235,7 +236,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
         }
     }
 
-    /// The participant is in doubt, and has heard nothing: it asks.
+    /// Asks the coordinator and any peers for the outcome of a transaction in doubt.
     fn inquire(&mut self, transaction: TransactionId) {
         let Some(Status::Prepared { peers }) = self.state.statuses.get(&transaction) else {
             return;
@@ -268,8 +269,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.send(peer, outcome);
     }
 
-    /// The participant aborts by itself. The record is forced: after a crash has forgotten the transaction, the network may
-    /// still deliver a Prepare, and the application may redo the work.
+    /// Aborts unilaterally. The record is forced. Otherwise a crash could erase the abort, and
+    /// redone work and a delayed Prepare could then lead to a Yes.
     fn abort_alone(&mut self, transaction: TransactionId) {
         self.persist(Record::Aborted { transaction });
         self.finish(transaction, Decision::Abort);
@@ -290,8 +291,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.state.statuses.insert(transaction, status);
     }
 
-    /// Forgets outcomes below the coordinator's watermark. Without any, the watermark stays: raising it would cost a write for
-    /// nothing. An old Prepare does not lower it.
+    /// Forgets the outcomes below the coordinator's watermark. If there are none, the local
+    /// watermark stays unchanged, which saves a write. A delayed Prepare never lowers it.
     fn retire(&mut self, below: TransactionId) {
         let below = below.max(self.state.watermark);
         let mut older = self.state.statuses.range(..below);

@@ -1,4 +1,4 @@
-//! What the two roles write to their disks, and what a disk holds.
+//! The log records of two-phase commit, and the durable state that replaying them restores.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -11,41 +11,44 @@ use crate::protocol::{DiskState, Permute, ProcessId};
 /// A record of the log.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Record {
-    /// Coordinator, forced at each start: it names transactions in this epoch.
+    /// The coordinator's new epoch for transaction ids. Forced at each start.
     Started {
         /// The epoch.
         epoch: u64,
     },
-    /// Coordinator, forced: the decision to commit, and who must learn of it.
+    /// The coordinator's decision to commit. Forced before the decision is sent.
     Commit {
         /// The transaction.
         transaction: TransactionId,
         /// The participants of the transaction.
         participants: BTreeSet<ProcessId>,
     },
-    /// Coordinator, lazy: all have acknowledged the commit; it may be forgotten.
+    /// All participants have acknowledged the commit, so the coordinator forgets it. Written
+    /// lazily.
     End {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Participant, forced: its promise, and whom it may ask when in doubt.
+    /// The participant is prepared. Forced before it votes Yes.
     Prepared {
         /// The transaction.
         transaction: TransactionId,
         /// The other participants, under cooperative termination.
         peers: BTreeSet<ProcessId>,
     },
-    /// Participant, forced: the outcome was commit.
+    /// The participant has committed. Forced before it acknowledges the commit.
     Committed {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Participant, forced if it is its own abort, lazy if it was told: the outcome was abort.
+    /// The participant has aborted. The record is forced for a unilateral abort, and otherwise
+    /// lazy.
     Aborted {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// Participant, lazy: outcomes below this id are forgotten, and unknown ids below it refused.
+    /// The participant forgets the outcomes below this id, and refuses unknown ids below it.
+    /// Written lazily.
     Retired {
         /// The watermark.
         below: TransactionId,
@@ -57,7 +60,7 @@ pub enum Record {
 pub struct Durable {
     /// The coordinator's last epoch, 0 if it never started.
     pub epoch: u64,
-    /// Committed transactions that have not ended, and who takes part in them.
+    /// The committed transactions without an End record, and their participants.
     pub committed: BTreeMap<TransactionId, BTreeSet<ProcessId>>,
     /// The status of each transaction that a participant is prepared for, or has finished and not retired.
     pub statuses: BTreeMap<TransactionId, Status>,
@@ -118,7 +121,7 @@ impl DiskState for Durable {
         let statuses = statuses.iter().filter_map(|(transaction, status)| {
             let transaction = *transaction;
             Some(match status {
-                // No record says so.
+                // This status is never written to disk.
                 Status::Working => return None,
                 Status::Prepared { peers } => {
                     let peers = peers.clone();
@@ -137,7 +140,7 @@ impl DiskState for Durable {
     }
 }
 
-/// Forgets outcomes below a watermark. What is still in progress stays.
+/// Forgets the outcomes below a watermark, but keeps the transactions in progress.
 pub(super) fn forget_finished(
     statuses: &mut BTreeMap<TransactionId, Status>,
     below: TransactionId,

@@ -1,25 +1,26 @@
-//! Every decision of two-phase commit, each under its name and with its source.
+//! The rules of two-phase commit, with their sources.
 //!
-//! The default methods are the published protocol. Whoever overrides one has another protocol: the
-//! model checker does so on purpose, to show that it would notice.
+//! The default methods are the published protocol. Mutants override them to show that the model
+//! checker detects the resulting bugs.
 
 use super::{Decision, Phase, Standing, TransactionId, Vote};
 use auto_impl::auto_impl;
 
-/// The decisions of two-phase commit: pure functions that return what to do, so that any thread may ask.
+/// The rules of two-phase commit, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The epoch in which a coordinator names transactions, when its disk says that the last one was
-    /// `recovered`. A new one at each start, so that no id is used twice, whatever a crash has lost.
+    /// The coordinator's epoch after a start, given the epoch `recovered` from disk. Each start
+    /// uses a new epoch, so that transaction ids are never reused after a crash.
     fn epoch(&self, recovered: u64) -> u64 {
         recovered + 1
     }
 
-    /// How a participant answers Prepare, or that it does not.
+    /// A participant's response to Prepare, if any.
     ///
-    /// Yes if it has the work, and again for a repeated Prepare. No if it has aborted, or does not know
-    /// the transaction: it never worked on it, or a crash has lost the work (Mohan, Lindsay, Obermarck
-    /// 1986, §2.1). Nothing if the transaction has been finished, for then the coordinator has decided.
+    /// The participant votes Yes if it has the work or is already prepared. It votes No if it has
+    /// aborted or does not know the transaction, for example because a crash lost the work (Mohan,
+    /// Lindsay, Obermarck 1986, §2.1). It does not vote on a committed or retired transaction,
+    /// because the coordinator has already decided.
     fn vote(&self, standing: Standing) -> Option<Vote> {
         match standing {
             Standing::Working | Standing::Prepared => Some(Vote::Yes),
@@ -28,14 +29,14 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// Whether the coordinator commits, having `yes` votes of `participants`: all of them (AC3 of
-    /// Bernstein, Hadzilacos, Goodman 1987, §7.3).
+    /// Whether the coordinator commits. Every participant must have voted Yes (AC3 of Bernstein,
+    /// Hadzilacos, Goodman 1987, §7.3).
     fn commits(&self, yes: usize, participants: usize) -> bool {
         yes == participants
     }
 
-    /// The coordinator's decision if votes do not arrive in time, with `yes` of `participants` votes (Bernstein, Hadzilacos,
-    /// Goodman 1987, §7.4, time-out actions: it may still abort).
+    /// The coordinator's decision if the votes time out. It has not decided yet, so it may abort
+    /// (Bernstein, Hadzilacos, Goodman 1987, §7.4, timeout actions).
     fn deadline(&self, yes: usize, participants: usize) -> Decision {
         let _ = (yes, participants);
         Decision::Abort
@@ -51,24 +52,27 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// Whether the coordinator may forget a committed transaction that so many participants have not
-    /// acknowledged: only if none, for whoever asks later is told abort (Mohan, Lindsay, Obermarck 1986,
-    /// §3).
+    /// Whether the coordinator may forget a committed transaction. Every participant must have
+    /// acknowledged it, because a later inquiry would be answered with Abort (Mohan, Lindsay,
+    /// Obermarck 1986, §3).
     fn forgets(&self, unacknowledged: usize) -> bool {
         unacknowledged == 0
     }
 
-    /// The decision that a participant in doubt makes alone when it has not heard the outcome in time, and has so many peers to
-    /// ask: none, it can only ask (Bernstein, Hadzilacos, Goodman 1987, §7.4: the uncertainty period).
+    /// The unilateral decision of a participant in doubt after a timeout. The default is `None`,
+    /// because the participant can only inquire, however many `peers` it has (Bernstein,
+    /// Hadzilacos, Goodman 1987, §7.4: the uncertainty period).
     fn in_doubt(&self, peers: usize) -> Option<Decision> {
         let _ = peers;
         None
     }
 
-    /// What a participant answers to a peer in doubt, or that it cannot help (Bernstein, Hadzilacos,
-    /// Goodman 1987, §7.4, cooperative termination). One that has not voted aborts on the spot, and may
-    /// say so. Of one that is retired the outcome is forgotten, but had it been commit, the peer would have
-    /// acknowledged it and not be in doubt: it was abort.
+    /// A participant's response to a peer in doubt, or `None` if it is in doubt too (Bernstein,
+    /// Hadzilacos, Goodman 1987, §7.4, cooperative termination).
+    ///
+    /// A participant that has not voted aborts, and reports the abort. It also reports Abort for a
+    /// retired transaction. A commit is retired only after every participant has acknowledged it,
+    /// so the peer could not still be in doubt about one.
     fn answer_peer(&self, standing: Standing) -> Option<Decision> {
         match standing {
             Standing::Committed => Some(Decision::Commit),
@@ -87,14 +91,14 @@ pub trait Rules: Send + Sync {
         is_cooperative
     }
 
-    /// Whether a transaction that a participant has no trace of is refused for good, because it may be
-    /// one whose outcome has been forgotten.
+    /// Whether a participant permanently refuses an unknown transaction, because it may have
+    /// forgotten the outcome.
     fn retired(&self, transaction: TransactionId, watermark: TransactionId) -> bool {
         transaction < watermark
     }
 }
 
-/// The published rules: the default of each.
+/// The published protocol: the default methods of [`Rules`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Published;
 

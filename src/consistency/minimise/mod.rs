@@ -26,13 +26,13 @@ use super::specification::{Call, Specification};
 use super::staleness::with_earlier_reads;
 use super::verdict::{Finding, Violation, WrongPart};
 
-/// One check may use this fraction of the remaining budget, so a hard one does not end a stage.
+/// One check may use `1 / ATTEMPTS` of the remaining budget, so a hard check does not end a stage.
 const ATTEMPTS: u64 = 4;
 
 /// Checks a history. The result is `None` if it is correct, or too hard to decide.
 type IsWrong<'a, S> = dyn FnMut(&[Call<S>]) -> Result<Option<WrongPart>, Exhausted> + 'a;
 
-/// Each stage has its own budget, and keeps what it has achieved when that ends.
+/// Each stage has its own budget, and keeps its progress if the budget runs out.
 pub(super) fn minimise<S: Specification>(
     consistency: Consistency,
     specification: &S,

@@ -31,7 +31,7 @@ const INITIAL: StateId = 0;
 /// Stands for every state. It replaces a set that is too large, which can only hide a violation.
 const ANY: StateId = StateId::MAX;
 
-/// The largest set of states that is followed.
+/// The size of the largest set of states that the search tracks.
 const STATES_MAX: usize = 1 << 10;
 
 /// The largest number of runs among which a context is chosen.
@@ -123,8 +123,8 @@ fn with_context<S: Specification>(
     Some(kept)
 }
 
-/// The context if no run to the last response is found. The reader must then see what else
-/// happened, so it has everything but repetitions of idempotent operations.
+/// The fallback context, used if no run to the last response is found. It keeps every operation
+/// except repetitions of idempotent ones, so that the reader can see what else happened.
 fn with_all_candidates<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -325,7 +325,7 @@ impl Specification for Relaxed<'_> {
         (!next.is_empty() && !is_useless).then_some(next)
     }
 
-    /// A read is no exception, because it narrows the set of states.
+    /// Even a read changes this state, because it narrows the set of possible states.
     fn is_read(&self, _: &(usize, bool), _: Option<&()>) -> bool {
         false
     }

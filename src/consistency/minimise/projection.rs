@@ -20,7 +20,8 @@ pub(super) struct Allowed {
     pub rounds: bool,
 }
 
-/// A history that violates a model. It still does after each step, also if the budget ends.
+/// A history that violates a model. Every step preserves the violation, so the reduction can stop
+/// whenever the budget runs out.
 pub(super) struct Projection<'a, 'b, S: Specification> {
     pub specification: &'a S,
     pub operations: Vec<Call<S>>,
@@ -97,7 +98,6 @@ impl<S: Specification> Projection<'_, '_, S> {
     }
 }
 
-/// The history without all but this part.
 fn part_of<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -123,7 +123,7 @@ fn part_of<S: Specification>(
                     operation.response = None;
                 }
             }
-            // A read without an outcome says nothing.
+            // A read with an unknown outcome constrains nothing.
             operations.retain(|operation| {
                 operation.returned.is_some() || !is_read(specification, operation)
             });
@@ -153,7 +153,7 @@ fn without_reads<S: Specification>(
     (kept.len() < operations.len()).then_some(kept)
 }
 
-/// The values that are written, each once.
+/// The distinct values written.
 fn values<S: Specification>(specification: &S, operations: &[Call<S>]) -> Vec<S::Value> {
     let mut seen = HashSet::new();
     let written =

@@ -4,7 +4,7 @@ use core::convert::Infallible;
 
 use super::super::specification::{AsRegister, Specification};
 
-/// A number to which numbers are added.
+/// A signed 64-bit counter.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Counter {
     /// The number before the first operation.
@@ -23,9 +23,9 @@ pub enum CounterRequest {
 /// Responses of a [`Counter`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum CounterResponse {
-    /// Of a read: the number.
+    /// The value that a read returned.
     Value(i64),
-    /// Of an addition.
+    /// An addition completed.
     Added,
 }
 
@@ -39,7 +39,7 @@ impl Specification for Counter {
         self.initial
     }
 
-    /// A sum that does not fit into 64 bits is none.
+    /// An addition that overflows `i64` is illegal.
     fn step(
         &self,
         state: &i64,

@@ -4,28 +4,30 @@ use alloc::string::String;
 
 use super::super::specification::{Access, Accesses, AsRegister, Specification};
 
-/// One key of a map of texts: get, put, append, delete, compare and swap. A key holds a text or is absent: `None`.
+/// One key of a map of strings, with get, put, append, delete and compare-and-swap. An absent key
+/// has the value `None`.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Map {
-    /// The text that a service returns for an absent key, if it does not tell that from a key with this text; `None` if it does.
+    /// The string that the service returns for an absent key, such as `""`. It is `None` if the
+    /// service distinguishes an absent key from every string.
     pub absent: Option<String>,
 }
 
 impl Map {
-    /// The value, if it is told from an absent key.
+    /// Normalises the service's representation of an absent key to `None`.
     fn told<'a>(&self, value: &'a Option<String>) -> &'a Option<String> {
         if *value == self.absent { &None } else { value }
     }
 }
 
-/// Requests of a [`Map`], of one key.
+/// Requests on one key of a [`Map`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum MapRequest {
     /// Returns the value.
     Get,
-    /// Replaces the value; `None` removes the key: a delete.
+    /// Replaces the value. `None` deletes the key.
     Put(Option<String>),
-    /// Adds a text to the end of the value; an absent key gets the text.
+    /// Appends a string to the value. An absent key counts as the empty string.
     Append(String),
     /// Replaces the value if it is the expected one.
     Swap {
@@ -39,11 +41,11 @@ pub enum MapRequest {
 /// Responses of a [`Map`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum MapResponse {
-    /// Of a get: the value.
+    /// The value that a get returned.
     Value(Option<String>),
-    /// Of a put, a delete and an append.
+    /// A put, delete or append completed.
     Done,
-    /// Of a swap: whether the value was the expected one.
+    /// Whether a swap found the expected value.
     Swapped(bool),
 }
 
@@ -111,7 +113,7 @@ impl Accesses for Map {
             (MapRequest::Get, Some(MapResponse::Value(value))) => Access::Read(self.told(value)),
             (MapRequest::Get, _) => Access::Unread,
             (MapRequest::Put(value), _) => Access::Write(self.told(value)),
-            // What it writes depends on what it finds.
+            // An append is not a plain write, because its result depends on the old value.
             (MapRequest::Append(_), _) => return None,
             (MapRequest::Swap { expected, .. }, Some(MapResponse::Swapped(false))) => {
                 Access::FailedSwap {

@@ -1,4 +1,4 @@
-//! Objects: their sequential specifications.
+//! Sequential specifications of common objects.
 
 use core::hash::Hash;
 use core::ops::Range;

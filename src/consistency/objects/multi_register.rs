@@ -10,8 +10,8 @@ use core::ops::Range;
 use super::super::specification::{AsRegister, Call, Specification};
 use super::numbered;
 
-/// Registers by their keys. An operation is a list of reads and writes, which take effect at once, in their order; it
-/// returns the values that it read, in their order.
+/// A map of registers with transactions. An operation is a list of reads and writes, which execute
+/// atomically and in order. Its response lists the values read, in the same order.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct MultiRegister<V> {
     /// The value of each register before the first write.
@@ -23,15 +23,14 @@ pub struct MultiRegister<V> {
 pub enum Part<K, V> {
     /// Reads the register of this key.
     Read(K),
-    /// Writes it.
+    /// Writes the register of this key.
     Write(K, V),
 }
 
-/// The key of a register.
 type Key = u32;
 
 impl<V: Clone + Debug + Eq + Hash> Specification for MultiRegister<V> {
-    /// The registers that were written.
+    /// The registers whose value differs from the initial value.
     type State = BTreeMap<Key, V>;
     type Request = Vec<Part<Key, V>>;
     type Response = Vec<V>;
@@ -59,7 +58,7 @@ impl<V: Clone + Debug + Eq + Hash> Specification for MultiRegister<V> {
                         return None;
                     }
                 }
-                // So that equal registers are equal states.
+                // Initial values are not stored, so that equivalent states compare equal.
                 Part::Write(key, value) if *value == self.initial => {
                     state.remove(key);
                 }

@@ -5,7 +5,7 @@ use core::convert::Infallible;
 
 use super::super::specification::{AsRegister, Call, Specification};
 
-/// A lock, free at first. It does not know its holder: that somebody else releases it is no violation.
+/// A lock that is initially free. It does not track its holder, so any session may release it.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Mutex;
 
@@ -18,7 +18,7 @@ pub enum MutexRequest {
     Release,
 }
 
-/// The response of a [`Mutex`]: it was done.
+/// The response to a successful [`Mutex`] operation.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct MutexResponse;
 

@@ -12,7 +12,7 @@ use super::super::history::Operation;
 use super::super::specification::{AsRegister, Call, Specification};
 use super::numbered;
 
-/// A queue, first in, first out, empty at first.
+/// A FIFO queue that is initially empty.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Queue<V>(PhantomData<V>);
 
@@ -34,9 +34,9 @@ pub enum QueueRequest<V> {
 /// Responses of a [`Queue`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum QueueResponse<V> {
-    /// Of an enqueue.
+    /// An enqueue completed.
     Enqueued,
-    /// Of a dequeue: the element; `None` if there was none.
+    /// The dequeued element, or `None` if the queue was empty.
     Dequeued(Option<V>),
 }
 

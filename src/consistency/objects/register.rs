@@ -5,7 +5,7 @@ use core::hash::Hash;
 
 use super::super::specification::{Access, Accesses, AsRegister, Specification};
 
-/// A register: read, write, compare and swap.
+/// A register with read, write and compare-and-swap.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Register<V> {
     /// The value before the first write.
@@ -31,11 +31,11 @@ pub enum RegisterRequest<V> {
 /// Responses of a [`Register`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum RegisterResponse<V> {
-    /// Of a read: the value.
+    /// The value that a read returned.
     Value(V),
-    /// Of a write.
+    /// A write completed.
     Written,
-    /// Of a swap: whether the value was the expected one.
+    /// Whether a swap found the expected value.
     Swapped(bool),
 }
 

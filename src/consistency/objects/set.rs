@@ -12,7 +12,7 @@ use super::super::sets::{SetProcedures, element};
 use super::super::specification::{AsRegister, Call, Specification};
 use super::numbered;
 
-/// A set of elements, empty at first.
+/// A set that is initially empty.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Set<V>(PhantomData<V>);
 
@@ -36,9 +36,9 @@ pub enum SetRequest<V> {
 /// Responses of a [`Set`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum SetResponse<V> {
-    /// Of a read: the elements.
+    /// The elements that a read returned.
     Elements(BTreeSet<V>),
-    /// Of an addition and a removal.
+    /// An addition or removal completed.
     Done,
 }
 

@@ -1,4 +1,5 @@
-//! Registers on a replicated log: each process is a server of [Raft](crate::raft), has a replica, and takes requests.
+//! Registers on a replicated log. Each process is a [Raft](crate::raft) server that holds a replica
+//! and accepts requests.
 //!
 //! *Sources.* F. Schneider: *Implementing Fault-Tolerant Services Using the State Machine Approach*, ACM Computing Surveys 22(4),
 //! 1990; D. Ongaro: *Consensus: Bridging Theory and Practice*, Stanford, 2014, "the thesis".
@@ -8,14 +9,15 @@
 //! Write(v)  →  Forward                             →  proposes it
 //! Written   ←  once its replica has the write      ←  the log, to all processes
 //!
-//! Read      →  Forward                             →  makes sure that it leads (ReadIndex)
-//! Value     ←  once its replica is as new          ←  Version: that of the leader's replica
+//! Read      →  Forward                             →  confirms its leadership (ReadIndex)
+//! Value     ←  once its replica catches up         ←  Version of the leader's replica
 //! ```
 //!
 //! Each process answers its clients from its own replica. With [`Reads::Local`] it answers reads at once: clients then see all writes in
 //! the order of the log, their own included, but a value may be stale.
 //!
-//! A process resends a request after a time-out, and when it hears of a new leader. A leader does not propose a write that its log has.
+//! A process resends a request after a timeout, and when it learns of a new leader. The leader does
+//! not propose a write that is already in its log.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -41,20 +43,20 @@ pub use rules::{Published, Rules};
 /// The value that a read returns.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Reads {
-    /// The newest.
+    /// The latest value, confirmed by the leader. Reads are linearizable.
     Newest,
-    /// That of the process's own replica, at once.
+    /// The value in the local replica, which may be stale.
     Local,
 }
 
-/// The processes, and what they do.
+/// The cluster size, the read mode and the snapshot threshold.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Configuration {
     /// The number of processes.
     pub processes: u16,
     /// The value that a read returns.
     pub reads: Reads,
-    /// The number of committed entries beyond which a snapshot takes their place in a process's log.
+    /// A process takes a snapshot when its log has more than this many committed entries.
     pub entries_max: u64,
 }
 
@@ -88,7 +90,7 @@ pub struct LogBased<K: Data, V: Data, R = Published> {
 }
 
 impl<K: Data, V: Data> LogBased<K, V> {
-    /// Registers by the published rules.
+    /// Creates registers with the published rules.
     ///
     /// # Errors
     ///
@@ -99,7 +101,7 @@ impl<K: Data, V: Data> LogBased<K, V> {
 }
 
 impl<K: Data, V: Data, R: Rules> LogBased<K, V, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -116,12 +118,12 @@ impl<K: Data, V: Data, R: Rules> LogBased<K, V, R> {
 /// The state of a process.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct State<K: Data, V: Data> {
-    /// The server of Raft, with the replica.
+    /// The Raft server, whose state machine is the replica.
     pub server: raft::State<Replica<K, V>>,
     /// The requests without a response, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,
-    /// Of a leader: the forwarded reads, by process. The outcome is the version that the leader's replica had when a quorum confirmed the
-    /// leader; `None` before.
+    /// The reads forwarded to this leader, by process. A read's outcome is `None` until a quorum
+    /// confirms the leadership. It is then the version of the leader's replica.
     pub reads: BTreeMap<ProcessId, Repeatable<Option<u64>>>,
     /// Whether the replica has every write that this process's clients have observed. False after a restart, until the process answers a
     /// request that went through the leader.
@@ -133,7 +135,8 @@ pub struct State<K: Data, V: Data> {
 pub struct Pending<K, V> {
     /// The request.
     pub request: Request<K, V>,
-    /// The version that the replica has to reach before it answers a read; `None` until the leader has told it.
+    /// The version that the replica must reach before it answers a read, or `None` until the leader
+    /// has sent that version.
     pub version: Option<u64>,
 }
 
@@ -147,7 +150,7 @@ pub enum Message<K: Data, V: Data> {
     Forward {
         /// The request.
         request: Request<K, V>,
-        /// The lowest ticket to which the process has no response. It does not forward a lower one again.
+        /// The sender's lowest pending ticket. The sender will never resend a lower one.
         oldest: Ticket,
     },
     /// The leader's response to a read: a replica of this version is new enough.
@@ -164,7 +167,7 @@ pub enum Message<K: Data, V: Data> {
 pub enum Timer {
     /// A timer of the server of Raft.
     Raft(raft::Timer),
-    /// The leader may not have the request with this ticket.
+    /// Resends the request with this ticket to the leader.
     Forward(Ticket),
 }
 

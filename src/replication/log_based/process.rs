@@ -1,4 +1,4 @@
-//! A process: it takes requests, and answers them from its replica.
+//! A process, which forwards requests to the leader and answers them from its own replica.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -15,19 +15,18 @@ impl<K, V> Pending<K, V> {
     }
 }
 
-/// A step of a process.
 type ProcessStep<'a, K, V, R> = Step<'a, LogBased<K, V, R>, &'a mut State<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
     pub(super) fn on_input(&mut self, input: Input<LogBased<K, V, R>>) {
         match input {
             Input::Start(durable) => {
-                // Before a process has begun for the first time its clients were told nothing.
+                // On the first start, the process's clients have not observed any write.
                 self.state.is_current = durable == raft::Durable::default();
                 self.step_server(Input::Start(durable));
             }
             Input::Submit(request) => self.on_request(request),
-            // Strangers have no say.
+            // Ignore senders outside the cluster.
             Input::Receive { from, .. } if from.index() >= self.protocol.processes() => {}
             Input::Receive { from, message } => match message {
                 Message::Raft(message) => self.step_server(Input::Receive { from, message }),
@@ -78,7 +77,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         self.state.server.leader(self.me)
     }
 
-    /// A process forwards a request to the leader. A follower ignores it: the process resends it after a time-out.
+    /// Handles a forwarded request. A server that is not the leader ignores it, and the sender
+    /// retries after a timeout.
     fn on_forwarded(&mut self, process: ProcessId, request: Request<K, V>, oldest: Ticket) {
         if !matches!(self.state.server.role, Role::Leader(_)) {
             return;
@@ -242,7 +242,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
                 }
                 self.tell_version(reply.process, reply.ticket, reply.version);
             }
-            // The process resends the read after a time-out.
+            // The process resends the read after a timeout.
             raft::Output::Refused {
                 request: raft::Request::Read(refused),
                 ..

@@ -1,4 +1,4 @@
-//! The replica of a process: the state machine above the log.
+//! A process's replica: the state machine that applies the log.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -18,11 +18,11 @@ pub struct Replica<K, V> {
     pub version: u64,
     /// The value of each register that was written.
     pub registers: BTreeMap<K, V>,
-    /// The writes that may still be repeated, by the process that forwards them.
+    /// The applied writes that each process may still resend, kept to detect duplicates.
     pub applied: BTreeMap<ProcessId, Repeatable<()>>,
 }
 
-/// A write, as the log has it.
+/// A write, as stored in the log.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Write<K, V> {
     /// The process whose client writes, and its ticket.
@@ -63,18 +63,18 @@ pub enum Part<K, V> {
     Version(u64),
     /// A register.
     Register(K, V),
-    /// The writes of a process that may still be repeated.
+    /// One process's entry in [`Replica::applied`].
     Applied(ProcessId, Repeatable<()>),
 }
 
 impl<K, V> Replica<K, V> {
-    /// Whether the write with this ticket, from a process that may still repeat it, was applied.
+    /// Whether the write was applied. The result is valid only while `process` may still resend it.
     pub fn has_applied(&self, process: ProcessId, ticket: Ticket) -> bool {
         let applied = self.applied.get(&process);
         applied.is_some_and(|applied| applied.outcomes.contains_key(&ticket))
     }
 
-    /// Whether a process had the response to the write with this ticket when it forwarded a later one.
+    /// Whether `process` has reported, with a later write, that it will not resend this ticket.
     pub fn is_past(&self, process: ProcessId, ticket: Ticket) -> bool {
         let applied = self.applied.get(&process);
         applied.is_some_and(|applied| ticket < applied.oldest)

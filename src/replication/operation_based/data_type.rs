@@ -8,19 +8,19 @@ use serde::{Deserialize, Serialize};
 use crate::protocol::Data;
 use crate::replication::{SetWrite, Tag, Tagged};
 
-/// A data type by operation (Shapiro, Preguiça, Baquero, Zawirski 2011: an op-based object). Its copies become equal if the effects of
-/// two writes that know nothing of each other commute.
+/// An operation-based data type (Shapiro, Preguiça, Baquero, Zawirski 2011). Its replicas converge
+/// if the effects of concurrent writes commute.
 pub trait DataType: 'static {
-    /// A write, as a client asks for it.
+    /// A client's write request.
     type Write: Data;
     /// What a write does to each copy.
     type Effect: Data;
-    /// A copy. The default is that before all writes.
+    /// The state of a replica. The default is the initial state.
     type State: Data + Default;
     /// The value that a read returns.
     type Value: Data;
 
-    /// The effect of a write, at the process that takes it.
+    /// Computes a write's effect, at the process that received the request.
     fn prepare(state: &Self::State, write: Self::Write, tag: Tag) -> Self::Effect;
 
     /// Applies an effect to a copy.
@@ -29,11 +29,12 @@ pub trait DataType: 'static {
     /// The value of a copy.
     fn value(state: &Self::State) -> Self::Value;
 
-    /// The tag of the write, if the effect has it. Removals have only those of additions.
+    /// The write's own tag, if the effect carries it. A removal carries only the tags of additions.
     fn tag(effect: &Self::Effect) -> Option<Tag>;
 }
 
-/// A register that holds the value that was delivered to it last: causal memory (Ahamad et al. 1995). Copies may differ for ever.
+/// A register that holds the last value delivered to it. This implements causal memory (Ahamad et
+/// al. 1995). Replicas may diverge permanently.
 #[derive(Clone, Copy, Debug)]
 pub struct Register<V>(PhantomData<V>);
 
@@ -89,8 +90,8 @@ impl<V: Data + 'static> DataType for LastWriterWins<V> {
     }
 }
 
-/// A set from which a removal takes the additions that it has observed: of an addition and a removal that know nothing of each other
-/// the addition wins (Shapiro et al. 2011, the OR-set).
+/// An observed-remove set, or OR-set (Shapiro et al. 2011). A removal cancels only the additions
+/// that it has observed, so a concurrent addition wins.
 #[derive(Clone, Copy, Debug)]
 pub struct ObservedRemoveSet<E>(PhantomData<E>);
 
@@ -99,7 +100,7 @@ pub struct ObservedRemoveSet<E>(PhantomData<E>);
 pub enum SetEffect<E> {
     /// An addition of an element, with its tag.
     Add(E, Tag),
-    /// A removal of an element: of the additions with these tags.
+    /// A removal of an element, which cancels the additions with these tags.
     Remove(E, BTreeSet<Tag>),
 }
 

@@ -1,32 +1,34 @@
-//! Objects whose operations reach all copies, each once, and after all operations that it may depend on.
+//! Operation-based replication: every replica applies each write exactly once, in causal order.
 //!
-//! *Sources.* M. Ahamad, G. Neiger, J. Burns, P. Kohli, P. Hutto: *Causal Memory: Definitions, Implementation, and Programming*,
-//! Distributed Computing 9, 1995; M. Shapiro, N. Preguiça, C. Baquero, M. Zawirski: *Conflict-free Replicated Data Types*, SSS 2011,
-//! for objects whose copies become equal.
+//! *Sources.* M. Ahamad, G. Neiger, J. Burns, P. Kohli, P. Hutto: *Causal Memory: Definitions,
+//! Implementation, and Programming*, Distributed Computing 9, 1995; M. Shapiro, N. Preguiça, C.
+//! Baquero, M. Zawirski: *Conflict-free Replicated Data Types*, SSS 2011, for convergent objects.
 //!
 //! ```text
 //! client       any process                            each other process
 //! Write(w)  →  prepares an effect
 //!              applies it, durably
 //! Written   ←
-//!              Update                             →   applies the effect, durably, once it has all that it needs
+//!              Update                             →   applies it durably, after its dependencies
 //!                                                 ←   Delivered
 //! Read      →
 //! Value     ←
 //! ```
 //!
-//! Every process has a copy of all objects, and answers its clients at once, whoever else is down or cut off.
+//! Every process has a replica of every object. It responds without waiting for other processes, so
+//! it stays available during failures and partitions.
 //!
-//! # Once, and in causal order
+//! # Causal delivery
 //!
-//! An update says which updates its writer had applied: with [`VectorClock`]s, as many of each process. Whoever lacks one of them
-//! keeps the update until that has arrived; what has arrived before is not applied again. So each process applies all updates, once,
-//! and none before one that its writer had applied. Updates that know nothing of each other are applied in any order, which may
-//! differ from process to process: whether copies become equal is up to the [data type](DataType).
+//! Each update carries a [`VectorClock`] of the updates that its writer had applied. A receiver
+//! buffers the update until it has applied those dependencies, and discards duplicates. Processes
+//! may apply concurrent updates in different orders, so convergence depends on the [data
+//! type](DataType).
 //!
-//! Messages may be lost. A process sends its own updates again until all others have them, so it has to come back after a crash. If it
-//! does not, some may have an update that others lack for ever, with all that depend on it. (Copies that are
-//! [merged](super::state_based) pass on what they have heard of.)
+//! Messages may be lost, so a writer resends its updates until all processes acknowledge them. If
+//! the writer fails permanently, some processes may never apply one of its updates, or any update
+//! that depends on it. [State-based](super::state_based) replicas avoid this by relaying each
+//! other's writes.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -51,10 +53,11 @@ pub use data_type::{DataType, LastWriterWins, ObservedRemoveSet, Register, SetEf
 pub use records::{Durable, Record};
 pub use rules::{Published, Rules};
 
-/// The most updates that a process keeps until it has what they need. What comes beyond is sent again.
+/// The maximum number of updates buffered for missing dependencies. Further updates are dropped,
+/// and their writers resend them.
 pub const EARLY_MAX: usize = 1024;
 
-/// The most updates that a process sends again to another one before it has heard of it.
+/// The maximum number of updates resent to one process per timeout.
 pub const RESENT_MAX: usize = 1024;
 
 /// Objects of the data type `T`, with names `K`.
@@ -87,14 +90,14 @@ pub struct OperationBased<K, T, R = Published> {
 }
 
 impl<K: Data, T: DataType> OperationBased<K, T> {
-    /// Objects at this many processes, by the published rules.
+    /// Creates objects that are replicated on `processes` processes, with the published rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
 }
 
 impl<K: Data, T: DataType, R: Rules> OperationBased<K, T, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     pub fn with_rules(processes: NonZeroU16, rules: R) -> Self {
         Self {
             processes,
@@ -103,7 +106,7 @@ impl<K: Data, T: DataType, R: Rules> OperationBased<K, T, R> {
         }
     }
 
-    /// The number up to which all processes are known to have the updates of this one.
+    /// The number of this process's updates that all processes have acknowledged.
     fn everywhere(&self, state: &State<K, T>) -> u64 {
         let processes = (0..self.processes.get()).map(ProcessId);
         let numbers = processes.map(|process| state.delivered.number(process));
@@ -123,7 +126,7 @@ pub struct Update<K, E> {
 }
 
 impl<K, E> Update<K, E> {
-    /// Its number among the updates of its writer, from 1.
+    /// The update's sequence number at its writer, starting at 1.
     pub fn number(&self, writer: ProcessId) -> u64 {
         self.needs.number(writer) + 1
     }
@@ -132,9 +135,9 @@ impl<K, E> Update<K, E> {
 /// The state of a process.
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 pub struct State<K: Data, T: DataType> {
-    /// What its disk has, or is being written.
+    /// The durable state, including records that are still being written.
     pub stored: Durable<K, T>,
-    /// The updates that lack one that they need, by writer and number.
+    /// The updates that wait for a dependency, by writer and sequence number.
     pub early: BTreeMap<(ProcessId, u64), Update<K, T::Effect>>,
     /// How many of this process's updates each process has applied, as far as is known.
     pub delivered: VectorClock,
@@ -145,7 +148,7 @@ pub struct State<K: Data, T: DataType> {
 pub enum Message<K, E> {
     /// A process has made an update.
     Update(Update<K, E>),
-    /// The response: the process has the other one's updates up to this number on disk.
+    /// Acknowledges that the sender has the receiver's updates up to `number` on disk.
     Delivered {
         /// The number of the update.
         number: u64,
@@ -155,7 +158,7 @@ pub enum Message<K, E> {
 /// A timer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// Some process may lack updates of this one.
+    /// Resends the unacknowledged updates.
     Resend,
 }
 
@@ -207,7 +210,6 @@ impl<K: Data, T: DataType, R: Rules> Protocol for OperationBased<K, T, R> {
     }
 }
 
-/// A step of a process.
 type ObjectsStep<'a, K, T, R> = Step<'a, OperationBased<K, T, R>, &'a mut State<K, T>>;
 
 impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
@@ -281,13 +283,13 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         Tag { number, writer }
     }
 
-    /// Notes something that what follows may tell of.
+    /// Applies a record and forces it, because later messages and responses may depend on it.
     fn store(&mut self, record: Record<K, T::Effect, T::State>) {
         self.state.stored.fold(&record);
         self.persist(record);
     }
 
-    /// An update arrives, for the first time or again. The response says that its writer need not send it again.
+    /// Applies or buffers an update. A duplicate is only acknowledged again.
     fn on_update(&mut self, writer: ProcessId, update: Update<K, T::Effect>) {
         let tag = self.tag(writer, &update.needs);
         let is_forged = T::tag(&update.effect).is_some_and(|given| given != tag);
@@ -311,7 +313,7 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         }
     }
 
-    /// An update that was early, and is no more.
+    /// Removes and returns a buffered update whose dependencies have all been applied.
     fn next_ready(&mut self) -> Option<(ProcessId, Update<K, T::Effect>)> {
         let rules = &self.protocol.rules;
         let State { stored, early, .. } = &mut *self.state;
@@ -327,14 +329,14 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         self.send(writer, Message::Delivered { number });
     }
 
-    /// Another process has the updates of this one up to a number.
+    /// Records that `from` has applied this process's updates up to `number`.
     fn on_delivered(&mut self, from: ProcessId, number: u64) {
         if number <= self.state.stored.clock.number(self.me) {
             self.state.delivered.advance(from, number);
         }
     }
 
-    /// Messages may have been lost: sends each process the updates that it may lack, the first ones first.
+    /// Resends to each process the updates that it has not acknowledged, oldest first.
     fn resend(&mut self) {
         for other in others(self.protocol.processes, self.me) {
             let known = self.state.delivered.number(other);

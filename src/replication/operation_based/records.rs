@@ -1,4 +1,4 @@
-//! The records on a disk, and their fold.
+//! The log records, and the durable state that replaying them restores.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -10,7 +10,7 @@ use super::{DataType, Update};
 use crate::protocol::{Data, DiskState, ProcessId};
 use crate::replication::VectorClock;
 
-/// A record. All are forced.
+/// A log record. All records are forced.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<K, E, S> {
     /// The process has made an update.
@@ -19,7 +19,8 @@ pub enum Record<K, E, S> {
         writer: ProcessId,
         /// The update.
         update: Update<K, E>,
-        /// The number up to which all processes are known to have its updates: those are not needed any more.
+        /// All processes have acknowledged the writer's updates up to this number, so the writer
+        /// can discard them.
         everywhere: u64,
     },
     /// The process has applied another one's update.
@@ -29,11 +30,11 @@ pub enum Record<K, E, S> {
         /// The update.
         update: Update<K, E>,
     },
-    /// The updates that the process has applied: in place of earlier records, as those below.
+    /// The clock of applied updates. Written by compaction.
     Clock(VectorClock),
-    /// An object.
+    /// An object's state. Written by compaction.
     Object(K, S),
-    /// An update of this process that some other one may lack, with its number.
+    /// A local update that another process may lack, with its number. Written by compaction.
     Unconfirmed(u64, Update<K, E>),
 }
 
@@ -42,14 +43,14 @@ pub enum Record<K, E, S> {
 pub struct Durable<K: Data, T: DataType> {
     /// The updates that the process has applied.
     pub clock: VectorClock,
-    /// The objects after them.
+    /// The states of the objects after the applied updates.
     pub objects: BTreeMap<K, T::State>,
-    /// The updates of this process that some other one may have lacked at its last write, by number.
+    /// The local updates that some process had not acknowledged at the last local write, by number.
     pub unconfirmed: BTreeMap<u64, Update<K, T::Effect>>,
 }
 
 impl<K: Data, T: DataType> Durable<K, T> {
-    /// Folds a record into it: the process's state does the same.
+    /// Applies a record, both in normal operation and during recovery.
     pub(super) fn fold(&mut self, record: &Record<K, T::Effect, T::State>) {
         match record {
             Record::Written {

@@ -1,4 +1,4 @@
-//! States, messages and records as people read them: in the Explorer, in counterexamples, in logs.
+//! Compact `Debug` output for the Explorer, counterexamples and logs.
 
 use core::fmt::{self, Debug};
 

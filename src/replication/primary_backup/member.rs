@@ -1,4 +1,4 @@
-//! A process other than the primary: it forwards its clients' requests, and may hold a copy.
+//! A process other than the primary. It forwards its clients' requests, and may be a backup.
 
 use alloc::collections::BTreeMap;
 
@@ -14,15 +14,14 @@ use crate::replication::{Operation, Output, Request, Response, Ticket};
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Member<K, V> {
-    /// The copy of a backup; empty where there is none.
+    /// The backup's registers. Empty if the process is not a backup.
     pub copies: Copies<K, V>,
     /// The forwarded requests without a response, by ticket.
     pub pending: BTreeMap<Ticket, Request<K, V>>,
-    /// The registers that are to be read here once the backup has caught up, by ticket.
+    /// The local reads that wait for the backup to catch up, by ticket.
     pub reads: BTreeMap<Ticket, K>,
 }
 
-/// A step of such a process.
 type MemberStep<'a, K, V, R> = Step<'a, PrimaryBackup<K, V, R>, &'a mut Member<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
@@ -42,7 +41,7 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
                 {
                     self.on_replicate(after, write);
                 }
-                // For another role.
+                // The message is malformed, or meant for another role.
                 Message::Replicate { .. }
                 | Message::Forward { .. }
                 | Message::Replicated { .. } => {}
@@ -96,7 +95,8 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
         }
     }
 
-    /// The primary sends a write. If some are missing before it, the response tells the primary up to which number there are all.
+    /// Applies a write from the primary, unless it is a duplicate or follows a gap. After a gap,
+    /// the acknowledgement shows the primary where to resume.
     fn on_replicate(&mut self, after: u64, write: Replicated<K, V>) {
         let (held, number) = (self.state.copies.number, write.written.number);
         if self.protocol.rules.applies(held, after, number) {

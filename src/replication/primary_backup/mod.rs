@@ -1,4 +1,4 @@
-//! Registers at a primary, which applies all writes in one order, with copies at backups that follow it.
+//! Primary–backup registers. The primary orders all writes and replicates them to the backups.
 //!
 //! *Sources.* P. Alsberg, J. Day: *A Principle for Resilient Sharing of Distributed Resources*, ICSE 1976; N. Budhiraja,
 //! K. Marzullo, F. Schneider, S. Toueg: *The Primary-Backup Approach*, in: Distributed Systems, 1993.
@@ -14,18 +14,19 @@
 //!
 //! A process that has a copy may answer reads itself ([`Reads::Any`]).
 //!
-//! The members are fixed. Nobody takes the primary's place: while it is down no write ends; nor does any while a backup is down, if
-//! replication is [synchronous](Replication::Synchronous).
+//! Membership is fixed, and there is no failover. No write completes while the primary is down.
+//! With [synchronous](Replication::Synchronous) replication, a backup that is down also blocks
+//! writes.
 //!
-//! # Once and in order
+//! # Duplicates and ordering
 //!
-//! Messages may be lost, so a process forwards a request again until it has the response; and the primary applies a write once,
-//! although it may arrive several times. It remembers the tickets of forwarded writes until their process forwards a later write, and
-//! says with it that it will not repeat them.
+//! Messages may be lost, so a process resends a request until it receives the response. To apply
+//! each write only once, the primary remembers the tickets of forwarded writes. Each write carries
+//! its sender's lowest pending ticket, and the primary forgets the tickets below it.
 //!
-//! A backup has all writes up to a number. It is sent those behind that number in order, one in each message: of each register the last
-//! one only. So while a backup catches up, its copies may lack a write that was overwritten since, although they have later ones. Until it
-//! has caught up its readers wait: what they see is the state after some write.
+//! The primary numbers the writes and sends them in order, one per message. A lagging backup
+//! receives only the latest write to each register. While it catches up, its state may therefore
+//! match no prefix of the writes, so it delays reads until it has caught up.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -53,7 +54,7 @@ pub use rules::{Published, Rules};
 /// The primary's id.
 pub const PRIMARY: ProcessId = ProcessId(0);
 
-/// The most writes that the primary sends a backup again before it has heard of them.
+/// The maximum number of writes resent to one backup per timeout.
 pub const RESENT_MAX: usize = 1024;
 
 /// The time at which the primary responds to a write.
@@ -74,12 +75,13 @@ pub enum Reads {
     Any,
 }
 
-/// The processes that have copies, and the times at which requests are answered.
+/// The cluster size, the replication mode and the read mode.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Configuration {
     /// The number of processes. The first is the primary.
     pub processes: u16,
-    /// The number of backups: the processes behind the primary. The others have no copy, and forward requests.
+    /// The number of backups, whose ids are `1..=backups`. Any remaining processes hold no copy and
+    /// only forward requests.
     pub backups: u16,
     /// The time at which the primary responds to a write.
     pub replication: Replication,
@@ -87,13 +89,13 @@ pub struct Configuration {
     pub reads: Reads,
 }
 
-/// The reason why a configuration makes no sense.
+/// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum ConfigurationError {
     /// There is no primary.
     #[error("primary-backup needs at least 1 process")]
     NoPrimary,
-    /// There are not so many processes.
+    /// There are too few processes for a primary and this many backups.
     #[error(
         "{backups} backups and a primary do not fit in {processes} processes: use fewer backups"
     )]
@@ -137,18 +139,18 @@ pub struct PrimaryBackup<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> PrimaryBackup<K, V> {
-    /// Registers by the published rules.
+    /// Creates registers with the published rules.
     ///
     /// # Errors
     ///
-    /// If the configuration makes no sense.
+    /// If there are no processes, or too few for the primary and its backups.
     pub fn new(configuration: Configuration) -> Result<Self, ConfigurationError> {
         Self::with_rules(configuration, Published)
     }
 }
 
 impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -170,7 +172,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
         })
     }
 
-    /// The processes that have copies, and the times at which requests are answered.
+    /// The cluster size, the replication mode and the read mode.
     pub fn configuration(&self) -> &Configuration {
         &self.configuration
     }
@@ -189,7 +191,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
 /// The state of a process, by its role.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub enum State<K, V> {
-    /// Applies writes.
+    /// The primary.
     Primary(Primary<K, V>),
     /// A backup, or a process without a copy.
     Member(Member<K, V>),
@@ -202,14 +204,15 @@ pub enum Message<K, V> {
     Forward {
         /// The request.
         request: Request<K, V>,
-        /// The lowest ticket to which the process has no response. It does not forward a lower one again.
+        /// The sender's lowest pending ticket. The sender will never resend a lower one.
         oldest: Ticket,
     },
     /// The primary's response to [`Message::Forward`].
     Respond(Output<Option<V>>),
     /// The primary sends a backup a write.
     Replicate {
-        /// The number of the last write that the backup needs to have already: those between were overwritten.
+        /// The backup must already have the writes up to this number. Any writes between it and
+        /// `write` have been overwritten.
         after: u64,
         /// The write.
         write: Replicated<K, V>,
@@ -224,9 +227,9 @@ pub enum Message<K, V> {
 /// A timer of a process.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// The request with this ticket was forwarded, and has no response.
+    /// Resends the request with this ticket to the primary.
     Forward(Ticket),
-    /// Primary: a backup may lack writes.
+    /// The primary resends the writes that a backup has not acknowledged.
     Replicate,
 }
 

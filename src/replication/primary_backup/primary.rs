@@ -1,4 +1,4 @@
-//! The primary: it applies all writes, in one order, and sends them to its backups.
+//! The primary, which orders all writes and sends them to the backups.
 
 use alloc::collections::BTreeMap;
 
@@ -17,16 +17,17 @@ use crate::replication::{Operation, Origin, Output, Repeatable, Request, Respons
 pub struct Primary<K, V> {
     /// The registers.
     pub copies: Copies<K, V>,
-    /// The writes that may still be repeated, by the process that forwards them.
+    /// The applied writes that each process may still resend, kept to detect duplicates.
     pub applied: BTreeMap<ProcessId, Repeatable<u64>>,
-    /// The number up to which each backup has all writes; unknown of a backup that has not answered since the primary's start.
+    /// The highest write number that each backup has acknowledged. A backup has no entry until it
+    /// first responds after the primary starts.
     pub backups: BTreeMap<ProcessId, u64>,
-    /// The writes that wait for backups, by number: the process whose client has made each, and its ticket.
+    /// The origin and ticket of each write that waits for the backups, by write number.
     pub waiting: BTreeMap<u64, (ProcessId, Ticket)>,
 }
 
 impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
-    /// The timers that the primary has set: one, while a backup may lack writes.
+    /// The primary's only timer runs while a backup may lack writes.
     pub(super) fn primary_timers(&self, primary: &Primary<K, V>) -> &'static [Timer] {
         let number = primary.copies.number;
         let mut backups = self.backups();
@@ -35,7 +36,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
         if lags { &[Timer::Replicate] } else { &[] }
     }
 
-    /// The number up to which all backups have all writes.
+    /// The highest write number that all backups have acknowledged.
     fn everywhere(&self, primary: &Primary<K, V>) -> u64 {
         let numbers = self
             .backups()
@@ -44,7 +45,6 @@ impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
     }
 }
 
-/// A step of the primary.
 type PrimaryStep<'a, K, V, R> = Step<'a, PrimaryBackup<K, V, R>, &'a mut Primary<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
@@ -61,7 +61,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
                     self.on_request(from, request, Some(oldest))
                 }
                 Message::Replicated { number } => self.on_replicated(from, number),
-                // For the other role.
+                // Only the primary sends these messages.
                 Message::Respond(_) | Message::Replicate { .. } => {}
             },
             Input::Timeout(_) => self.replicate_again(),
@@ -69,7 +69,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
         }
     }
 
-    /// A client of the primary requests something, or one of another process, which forwards it.
+    /// Handles a local or forwarded request. `oldest` is `None` for a local request.
     fn on_request(&mut self, from: ProcessId, request: Request<K, V>, oldest: Option<Ticket>) {
         let Request {
             ticket,
@@ -125,12 +125,13 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
         }
     }
 
-    /// Applies a write, and sends it to all backups. These messages are held back until the primary's disk has the write: a backup
-    /// may not have one that the primary forgets.
+    /// Applies a write, and sends it to all backups. The messages are held back until the write is
+    /// durable, so a backup never has a write that the primary could lose in a crash.
     fn on_write(&mut self, key: K, value: V, origin: Option<Origin>, ticket: Ticket) {
         let number = self.state.copies.write(key.clone(), value.clone());
         if let Some(origin) = origin {
-            // Nobody waits for these any more: their process has the response, or has crashed.
+            // The sender no longer waits for writes below `oldest`: it has their responses, or has
+            // crashed.
             let its = self.state.applied.entry(origin.process).or_default();
             for past in its.note(origin.ticket, origin.oldest, number) {
                 self.state.waiting.remove(&past);
@@ -175,8 +176,8 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
         }
     }
 
-    /// Messages may have been lost: sends each backup what it may lack, the first writes first. One whose number is unknown is sent the
-    /// last write, and responds with its number.
+    /// Resends to each backup the writes that it may lack, oldest first. If a backup's position is
+    /// unknown, the primary sends only the latest write, and learns the position from the response.
     fn replicate_again(&mut self) {
         let newest = self.state.copies.number;
         for backup in self.protocol.backups() {

@@ -1,4 +1,4 @@
-//! The copies of registers, the records on a disk, and their fold.
+//! The registers, their log records, and the durable state that replaying the records restores.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -29,13 +29,14 @@ pub struct Replicated<K, V> {
     pub newest: u64,
 }
 
-/// The registers after some write. Those of a backup that catches up may lack earlier writes, which were overwritten since.
+/// A process's copy of the registers. While a backup catches up, its copy may lack earlier writes
+/// that the primary has since overwritten.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Copies<K, V> {
-    /// The number of that write; 0 before the first.
+    /// The number of the last applied write, or 0 if there is none.
     pub number: u64,
-    /// The number from which on they lack nothing.
+    /// The primary's latest known write number. The copy is consistent once `number` reaches it.
     pub newest: u64,
     /// The last write of each register that was written.
     pub registers: BTreeMap<K, Written<V>>,
@@ -60,7 +61,7 @@ impl<K: Data, V: Data> Copies<K, V> {
         self.registers.insert(write.key, write.written);
     }
 
-    /// The last write of each register that was written after the write of this number, in order.
+    /// The writes after `number` that have not been overwritten, oldest first.
     pub(super) fn since(&self, number: u64) -> Vec<(&K, &Written<V>)> {
         let all = self.registers.iter();
         let mut later: Vec<_> = all.filter(|(_, written)| written.number > number).collect();
@@ -69,7 +70,7 @@ impl<K: Data, V: Data> Copies<K, V> {
     }
 }
 
-/// A record. All are forced.
+/// A log record. All records are forced.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<K, V> {
     /// The primary has applied the next write.
@@ -83,7 +84,7 @@ pub enum Record<K, V> {
     },
     /// A backup has applied a write.
     Replicated(Replicated<K, V>),
-    /// The writes of another process that may still be repeated: in place of earlier records.
+    /// The applied writes that a process may still resend. Written by compaction.
     Applied(ProcessId, Repeatable<u64>),
 }
 
@@ -93,7 +94,7 @@ pub enum Record<K, V> {
 pub struct Durable<K, V> {
     /// The registers.
     pub copies: Copies<K, V>,
-    /// The writes that may still be repeated, by the process that forwards them. A backup has none.
+    /// The applied writes that each process may still resend. Empty at a backup.
     pub applied: BTreeMap<ProcessId, Repeatable<u64>>,
 }
 
@@ -116,7 +117,8 @@ impl<K: Data, V: Data> DiskState for Durable<K, V> {
         }
     }
 
-    /// One record for each register, so that none is large. That of the last write comes last, for the copies have its number.
+    /// One record per register, so that no record is large. The last applied write comes last,
+    /// because replay takes `copies.number` from it.
     fn records(&self) -> Vec<Record<K, V>> {
         let mut writes = self.copies.since(0);
         writes.sort_by_key(|(_, written)| written.number == self.copies.number);

@@ -1,5 +1,5 @@
-//! A coordinator: it takes a client's operation through its phases. Nothing of it is on disk: a crash leaves the outcome of its
-//! operations unknown.
+//! The coordinator, which drives a client's operation through its phases. Its state is volatile, so
+//! a crash leaves the outcomes of its operations unknown.
 
 use super::{Message, RegistersStep, Repair, Rules, Tag, Tags, Timer, Version};
 use crate::protocol::{Data, ProcessId, ProcessSet};
@@ -41,7 +41,7 @@ pub enum Phase<V> {
         version: Version<V>,
         /// The replicas that hold it, or a later one.
         stored: ProcessSet,
-        /// Whether a read returns the version; otherwise a write has made it.
+        /// Whether this phase is the write-back of a read.
         is_read: bool,
     },
 }
@@ -93,7 +93,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A new version, later than those whose highest number is `latest`.
+    /// Creates a version whose tag number is above `latest`.
     fn tagged(&self, ticket: Ticket, latest: u64, value: V) -> Version<V> {
         let tag = Tag {
             number: self.protocol.rules.number(latest),
@@ -103,7 +103,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         Version { tag, value }
     }
 
-    /// Begins a query phase. The coordinator's own replica answers first: it may suffice.
+    /// Begins a query phase. The local replica answers first, because it may be a quorum by itself.
     fn query(&mut self, ticket: Ticket, key: K, phase: Phase<V>) {
         let own = self.state.versions.get(&key).cloned();
         self.state.pending.insert(ticket, Pending { key, phase });
@@ -116,7 +116,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A replica has answered in a query phase. Its first answer counts.
+    /// Handles a response in the query phase. Only a replica's first response counts.
     pub(super) fn on_latest(
         &mut self,
         from: ProcessId,
@@ -203,7 +203,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Begins a propagation phase, of a version that these replicas hold.
+    /// Begins a propagation phase. The replicas in `stored` already hold the version.
     fn propagate(
         &mut self,
         ticket: Ticket,
@@ -232,8 +232,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Sends a version to replicas, and stores it here if this process is one of them. That comes last: what is sent does not wait
-    /// for this process's disk.
+    /// Sends a version to `replicas`, and stores it locally if this process is one of them. The
+    /// local write comes last, so that the messages do not wait for the disk.
     fn send_version(
         &mut self,
         ticket: Ticket,

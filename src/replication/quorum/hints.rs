@@ -12,7 +12,7 @@ use super::{Message, RegistersStep, Rules, Timer, Version};
 use crate::protocol::{Data, ProcessId, ProcessSet};
 use crate::replication::Ticket;
 
-/// The most versions that a replica is sent at a time.
+/// The maximum number of versions handed off to one replica per timeout.
 pub const HANDED_OFF_MAX: usize = 1024;
 
 /// A version that some replicas may lack although its operation has ended.
@@ -22,16 +22,16 @@ pub struct Hint<V> {
     pub ticket: Ticket,
     /// The version.
     pub version: Version<V>,
-    /// The replicas.
+    /// The replicas that have not acknowledged the version.
     pub lacking: ProcessSet,
 }
 
-/// The hints of a coordinator: for each register one at most, for the latest version.
+/// A coordinator's hints. Each register has at most one, for its latest version.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Hints<K, V> {
     by_register: BTreeMap<K, Hint<V>>,
-    /// The registers once more, by replica and operation.
+    /// A secondary index into `by_register`.
     by_replica: BTreeMap<(ProcessId, Ticket), K>,
 }
 
@@ -41,7 +41,7 @@ impl<K, V> Hints<K, V> {
         self.by_register.iter()
     }
 
-    /// Whether there is none.
+    /// Whether there are no hints.
     pub fn is_empty(&self) -> bool {
         self.by_register.is_empty()
     }
@@ -59,7 +59,6 @@ impl<K: Clone + Ord, V> Hints<K, V> {
         registers.filter_map(|(_, key)| self.by_register.get_key_value(key))
     }
 
-    /// Puts a hint in place of the register's earlier one.
     fn replace(&mut self, key: K, hint: Hint<V>) {
         if let Some(earlier) = self.by_register.remove(&key) {
             for replica in earlier.lacking.iter() {
@@ -89,7 +88,7 @@ impl<K: Clone + Ord, V> Hints<K, V> {
 }
 
 impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
-    /// A process has started with these versions. Its hints were lost.
+    /// Rebuilds the hints from the stored versions after a restart, because hints are volatile.
     pub(super) fn resume_hand_off(&mut self, versions: &BTreeMap<K, Version<V>>) {
         if !self.protocol.configuration.hands_off {
             return;
@@ -103,7 +102,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// An operation has ended, and these replicas hold its version: begins to hand it off to the others, if that is asked for.
+    /// If handoff is enabled, records a hint for the replicas outside `stored`.
     pub(super) fn hand_off(
         &mut self,
         ticket: Ticket,
@@ -148,7 +147,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Sends each replica versions that it may lack. One that is down does not keep others from theirs.
+    /// Sends each replica the versions that it may lack. The limit is per replica, so a replica
+    /// that is down does not delay the others.
     pub(super) fn on_hand_off(&mut self) {
         for replica in self.protocol.replicas_beyond(ProcessSet::default()) {
             let hints = self.state.hints.of_replica(replica);

@@ -1,9 +1,13 @@
-//! Registers that are read and written at quorums of replicas. No replica leads, and none has to be elected.
+//! Leaderless registers that are read and written at quorums of replicas.
 //!
-//! *Sources.* H. Attiya, A. Bar-Noy, D. Dolev: *Sharing Memory Robustly in Message-Passing Systems*, JACM 42(1), 1995 (ABD), for
-//! one writer; N. Lynch, A. Shvartsman: *Robust Emulation of Shared Memory Using Dynamic Quorum-Acknowledged Broadcasts*, FTCS
-//! 1997, for many, whose names of phases are used here; G. DeCandia et al.: *Dynamo: Amazon's Highly Available Key-value Store*,
-//! SOSP 2007, for quorums of any size and read repair.
+//! *Sources.*
+//!
+//! - H. Attiya, A. Bar-Noy, D. Dolev: *Sharing Memory Robustly in Message-Passing Systems*, JACM
+//!   42(1), 1995 (ABD), for a single writer.
+//! - N. Lynch, A. Shvartsman: *Robust Emulation of Shared Memory Using Dynamic Quorum-Acknowledged
+//!   Broadcasts*, FTCS 1997, for multiple writers and the names of the phases.
+//! - G. DeCandia et al.: *Dynamo: Amazon's Highly Available Key-value Store*, SOSP 2007, for
+//!   quorums of any size and read repair.
 //!
 //! # Operations
 //!
@@ -20,20 +24,21 @@
 //! Value     ←
 //! ```
 //!
-//! If read and write quorums intersect, these registers are linearizable: whatever a client was told, a write quorum holds it, and
-//! each later query phase hears of it.
+//! If read and write quorums intersect, these registers are linearizable. An operation completes
+//! only when a write quorum holds its version, so every later query phase finds that version or a
+//! newer one.
 //!
-//! # What many systems leave out
+//! # Weaker variants
 //!
-//! [`Configuration`] has both halves of that as choices, because many systems save them:
+//! Many systems skip a phase to save a round trip. [`Configuration`] offers both shortcuts:
 //!
-//! * A write may take its tag from the [clock](Tags::Clock) of its coordinator. Then the query phase is saved, and a write whose
-//!   coordinator's clock is behind loses against an earlier one: the last writer wins, and it need not be the latest.
-//! * A read may return before its propagation phase ends: [read repair](Repair::Background). Then a later read may return an earlier
-//!   version.
+//! - A write may skip the query phase and take its tag from the coordinator's [clock](Tags::Clock).
+//!   If that clock is behind, the write loses to an earlier write.
+//! - A read may return immediately and leave the propagation to [read repair](Repair::Background).
+//!   A later read may then return an older version.
 //!
-//! A replica that is down or cut off misses versions. It has them once a later read finds them missing; or sooner, if coordinators
-//! [hand them off](Configuration::hands_off).
+//! A replica misses versions while it is down or partitioned. It catches up when a later read
+//! repairs it, or sooner with [hinted handoff](Configuration::hands_off).
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -59,14 +64,14 @@ pub use coordinator::{Pending, Phase};
 pub use hints::{HANDED_OFF_MAX, Hint, Hints};
 pub use rules::{Published, Rules};
 
-/// The tag of a version: the later one wins. No two writes have equal tags.
+/// A version's logical timestamp. The highest tag wins, and no two writes have equal tags.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tag {
-    /// Grows from write to write, from 1.
+    /// The logical time, starting at 1.
     pub number: u64,
     /// The coordinator of the write.
     pub writer: ProcessId,
-    /// The ticket of the write: a coordinator may have several under way.
+    /// The write's ticket, which distinguishes concurrent writes of one coordinator.
     pub ticket: Ticket,
 }
 
@@ -84,41 +89,42 @@ pub struct Version<V> {
 pub enum Tags {
     /// The coordinator queries a read quorum for the latest tag, and takes one above it.
     Queried,
-    /// The coordinator takes a tag above that of the version that it has stored itself. Right for a single writer (Attiya, Bar-Noy,
-    /// Dolev 1995). With several, the last writer wins, and a write whose coordinator has not seen the latest version is lost.
+    /// The coordinator increments the tag of its own stored version. This is correct for a single
+    /// writer (Attiya, Bar-Noy, Dolev 1995). With several writers, a write may be lost if its
+    /// coordinator has not seen the latest version.
     Clock,
 }
 
-/// The time at which a read returns, if replicas of its quorum hold an earlier version than the one that it returns.
+/// When a read returns, if the latest version is not known to be at a write quorum.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Repair {
     /// Once a write quorum holds the version.
     Awaited,
-    /// At once. The replicas that hold an earlier version are sent the later one.
+    /// Immediately. The coordinator sends the version to the stale replicas in the background.
     Background,
 }
 
 /// The replicas, and the quorums that operations wait for.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Configuration {
-    /// Processes 0 to here, exclusively, hold a replica each. All processes coordinate operations.
+    /// The number of replicas, whose ids are `0..replicas`. Replicas also coordinate operations.
     pub replicas: u16,
-    /// Processes without a replica, which only coordinate operations.
+    /// The number of additional processes, which only coordinate operations.
     pub coordinators: u16,
-    /// Replicas that a query phase waits for.
+    /// The number of replicas that a query phase waits for.
     pub read_quorum: u16,
-    /// Replicas that a propagation phase waits for.
+    /// The number of replicas that a propagation phase waits for.
     pub write_quorum: u16,
     /// The origin of a write's tag.
     pub tags: Tags,
-    /// The time at which a read returns.
+    /// Whether a read waits for its write-back.
     pub repair: Repair,
-    /// Whether a coordinator goes on sending a version, once it has responded, until all replicas hold it (DeCandia et al. 2007,
-    /// section 4.6, hinted handoff; here the coordinator itself keeps the hint).
+    /// Enables hinted handoff (DeCandia et al. 2007, section 4.6). After responding, the
+    /// coordinator keeps resending the version until all replicas hold it.
     pub hands_off: bool,
 }
 
-/// The reason why a configuration makes no sense.
+/// The reason why a configuration is invalid.
 #[derive(Clone, Copy, Debug, Eq, Error, PartialEq)]
 pub enum ConfigurationError {
     /// There is no replica, or there are too many.
@@ -127,7 +133,7 @@ pub enum ConfigurationError {
     /// There are more processes than ids.
     #[error("too many coordinators ({0}): process ids have only 16 bits")]
     Coordinators(u16),
-    /// No operation, or every one, would end.
+    /// A quorum size is outside `1..=replicas`.
     #[error("invalid quorum of {quorum} among {replicas} replicas: use 1 to {replicas}")]
     Quorum {
         /// The size of the quorum.
@@ -138,7 +144,7 @@ pub enum ConfigurationError {
 }
 
 impl Configuration {
-    /// Linearizable registers on so many replicas, by majorities.
+    /// Linearizable registers with majority quorums.
     pub fn linearizable(replicas: u16) -> Self {
         let majority = replicas / 2 + 1;
         Self {
@@ -196,18 +202,18 @@ pub struct QuorumRegisters<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> QuorumRegisters<K, V> {
-    /// Registers by the published rules.
+    /// Creates registers with the published rules.
     ///
     /// # Errors
     ///
-    /// If the configuration makes no sense.
+    /// If the number of replicas, the number of coordinators or a quorum size is out of range.
     pub fn new(configuration: Configuration) -> Result<Self, ConfigurationError> {
         Self::with_rules(configuration, Published)
     }
 }
 
 impl<K: Data, V: Data, R: Rules> QuorumRegisters<K, V, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     ///
     /// # Errors
     ///
@@ -231,7 +237,7 @@ impl<K: Data, V: Data, R: Rules> QuorumRegisters<K, V, R> {
         process.0 < self.configuration.replicas
     }
 
-    /// The replicas that are not among these.
+    /// The replicas that are not in `processes`.
     fn replicas_beyond(
         &self,
         processes: ProcessSet,
@@ -245,14 +251,14 @@ impl<K: Data, V: Data, R: Rules> QuorumRegisters<K, V, R> {
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct State<K, V> {
-    /// The latest version of each register that the process has stored: as a replica; or, if tags are from its
-    /// [clock](Tags::Clock), as the coordinator that has written it.
+    /// The latest stored version of each register. With [`Tags::Clock`], a coordinator without a
+    /// replica also stores its own writes here.
     pub versions: BTreeMap<K, Version<V>>,
     /// The operations that it coordinates, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,
     /// The versions that some replica may lack although their operations have ended.
     pub hints: Hints<K, V>,
-    /// The limit on the numbers of others' versions.
+    /// The limit on the tag numbers accepted from other processes.
     pub number_limit: NumberLimit,
 }
 
@@ -292,9 +298,9 @@ pub enum Message<K, V> {
 /// A timer of a coordinator.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// The operation with this ticket is pending: messages may have been lost.
+    /// Resends the messages of the pending operation with this ticket.
     Resend(Ticket),
-    /// Some replica may lack a version whose operation has ended.
+    /// Resends the hinted versions.
     HandOff,
 }
 
@@ -394,7 +400,6 @@ impl<K: Data, V: Data, R: Rules> Protocol for QuorumRegisters<K, V, R> {
     }
 }
 
-/// A step of a process.
 type RegistersStep<'a, K, V, R> = Step<'a, QuorumRegisters<K, V, R>, &'a mut State<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
@@ -422,12 +427,13 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
                 }
             }
             Message::Stored { ticket } if from_replica => self.on_stored(from, ticket),
-            // From or to a process without a replica, or forged.
+            // The message's sender or receiver must be a replica, but is not.
             _ => {}
         }
     }
 
-    /// Whether another process may have this version. If it has, it resends it, and the next one is allowed.
+    /// Whether the version's tag is within the [`NumberLimit`]. A rejection raises the limit, so a
+    /// genuine version is eventually accepted when it is resent.
     fn allows(&mut self, key: &K, version: &Version<V>) -> bool {
         let held = self.state.versions.get(key);
         let held = held.map_or(0, |held| held.tag.number);

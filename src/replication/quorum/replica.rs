@@ -1,4 +1,4 @@
-//! A replica: it holds the latest version of each register that it was sent.
+//! A replica, which stores the latest version that it has received for each register.
 
 use super::{Message, Record, RegistersStep, Rules, Version};
 use crate::protocol::{Data, ProcessId};

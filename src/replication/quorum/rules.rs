@@ -1,4 +1,4 @@
-//! Every decision of quorum registers, each under its name and with its source.
+//! The rules of quorum registers, with their sources.
 
 use auto_impl::auto_impl;
 
@@ -6,46 +6,48 @@ use super::Tag;
 use crate::protocol::{ProcessId, ProcessSet};
 use crate::replication::Ticket;
 
-/// The decisions of quorum registers: pure functions that return what to do.
+/// The rules of quorum registers, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The number of a write's tag, if `latest` is the highest number that its coordinator has found: one above (Lynch,
-    /// Shvartsman 1997: the writer increments the largest tag of its query phase).
+    /// The number in a new write's tag. The writer increments `latest`, the highest number that it
+    /// has found (Lynch, Shvartsman 1997).
     fn number(&self, latest: u64) -> u64 {
         latest + 1
     }
 
-    /// Whether a version with the tag `offered` is later than one with the tag `held`: only then a replica replaces its version, and
-    /// a reader prefers it (the same: tags are ordered by number, then by writer, and here by ticket, so that no two writes have equal ones).
+    /// Whether the version tagged `offered` supersedes the one tagged `held`, at a replica or in a
+    /// read. Tags are ordered by number and then by writer (Lynch, Shvartsman 1997). This
+    /// implementation breaks the remaining ties by ticket.
     fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
         Some(offered) > held
     }
 
-    /// Whether the replicas that have answered are as many as a phase waits for.
+    /// Whether enough replicas have responded to complete a phase.
     fn is_quorum(&self, answered: ProcessSet, size: u16) -> bool {
         answered.len() >= usize::from(size)
     }
 
-    /// Whether a read stores the latest version elsewhere, if these replicas hold it (Attiya, Bar-Noy, Dolev 1995: a reader writes
-    /// back what it returns, so that no later read returns something older): unless they are a write quorum.
+    /// Whether a read writes back the version that it returns, so that no later read returns an
+    /// older one (Attiya, Bar-Noy, Dolev 1995). This is unnecessary if `holders` is a write quorum.
     fn writes_back(&self, holders: ProcessSet, write_quorum: u16) -> bool {
         holders.len() < usize::from(write_quorum)
     }
 
-    /// Whether an acknowledgement for the request `acknowledged` clears the hint of the request
-    /// `hinted`: only for the same request, because a late one is about an older version.
+    /// Whether an acknowledgement of request `acknowledged` clears the hint of request `hinted`.
+    /// The requests must be the same, because a late acknowledgement refers to an older version.
     fn clears_hint(&self, hinted: Ticket, acknowledged: Ticket) -> bool {
         hinted == acknowledged
     }
 
-    /// Whether a process that has started hands off the version with this tag: what it has written itself, for its hints were lost
-    /// (DeCandia et al. 2007, section 4.6, where they are on disk; here the versions are).
+    /// Whether a restarted process hands off the stored version with this tag. It hands off its own
+    /// writes, because the crash erased its hints. Dynamo instead keeps hints on disk (DeCandia et
+    /// al. 2007, section 4.6).
     fn hands_off_again(&self, me: ProcessId, tag: Tag) -> bool {
         tag.writer == me
     }
 }
 
-/// The published protocol: each default method as it stands.
+/// The published protocol: the default methods of [`Rules`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Published;
 

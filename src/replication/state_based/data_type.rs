@@ -9,12 +9,12 @@ use super::Rules;
 use crate::protocol::{Data, ProcessId};
 use crate::replication::{SetWrite, Tag, Tagged, VectorClock};
 
-/// A data type by state (Shapiro, Preguiça, Baquero, Zawirski 2011: a state-based object). Its copies are partially ordered, a write
-/// makes a copy higher, and a merge is the least upper bound of two.
+/// A state-based data type (Shapiro, Preguiça, Baquero, Zawirski 2011). Its states form a
+/// join-semilattice. A write moves a state upwards, and a merge computes the least upper bound.
 pub trait DataType: 'static {
-    /// A write, as a client asks for it.
+    /// A client's write request.
     type Write: Data;
-    /// A copy. The default is that before all writes.
+    /// The state of a replica. The default is the initial state.
     type State: Data + Default;
     /// The value that a read returns.
     type Value: Data;
@@ -22,21 +22,23 @@ pub trait DataType: 'static {
     /// Writes to the copy of this process.
     fn write(state: &mut Self::State, write: Self::Write, writer: ProcessId);
 
-    /// Takes what another copy has, and this one does not.
+    /// Replaces `state` with the least upper bound of `state` and `other`.
     fn merge(state: &mut Self::State, other: &Self::State, rules: &impl Rules);
 
     /// The value of a copy.
     fn value(state: &Self::State) -> Self::Value;
 
-    /// The highest number of a write that a copy has. `None` if the copy is forged: no writes lead to it.
+    /// The highest write number in `state`. Returns `None` for a forged state that no sequence of
+    /// writes can produce.
     fn highest(state: &Self::State) -> Option<u64>;
 }
 
-/// A counter to which numbers are added, which may be negative (PN-counter). Nothing is lost of what processes add at the same time.
+/// A PN-counter, which supports increments and decrements. Concurrent additions are never lost.
 #[derive(Clone, Copy, Debug)]
 pub struct Counter;
 
-/// What a process has added to a [`Counter`]. The sums fit, whatever it does: it adds numbers of 64 bits.
+/// One process's contribution to a [`Counter`]. The sums have 128 bits, so 64-bit additions cannot
+/// overflow them in practice.
 #[derive(
     Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize,
 )]
@@ -73,7 +75,7 @@ impl DataType for Counter {
         })
     }
 
-    /// A write adds at most 2^63. So at least so many have led to the sums.
+    /// A lower bound on the number of writes, given that each adds at most 2^63.
     fn highest(state: &Self::State) -> Option<u64> {
         let sums = state.values().flat_map(|Sums { up, down }| [*up, *down]);
         let mut writes = sums.map(|sum| u64::try_from(sum >> 63).ok());
@@ -81,8 +83,8 @@ impl DataType for Counter {
     }
 }
 
-/// A register that holds the value with the highest tag: the last writer wins (LWW-register). Of two values that are written at the
-/// same time one is lost.
+/// A last-writer-wins (LWW) register, which holds the value with the highest tag. One of two
+/// concurrent writes is lost.
 #[derive(Clone, Copy, Debug)]
 pub struct LastWriterWins<V>(PhantomData<V>);
 
@@ -117,8 +119,8 @@ impl<V: Data + 'static> DataType for LastWriterWins<V> {
     }
 }
 
-/// A set from which a removal takes the additions that it has observed: of an addition and a removal that know nothing of each other
-/// the addition wins (OR-set).
+/// An observed-remove set (OR-set). A removal cancels only the additions that it has observed, so a
+/// concurrent addition wins.
 #[derive(Clone, Copy, Debug)]
 pub struct ObservedRemoveSet<E>(PhantomData<E>);
 
@@ -126,9 +128,10 @@ pub struct ObservedRemoveSet<E>(PhantomData<E>);
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[serde(bound(deserialize = "E: Deserialize<'de> + Ord"))]
 pub struct Additions<E> {
-    /// The additions that the copy has known: those of each process have numbers from 1.
+    /// All additions that the replica has observed, including removed ones. Each process numbers
+    /// its additions from 1.
     pub known: VectorClock,
-    /// The elements, each with those of its additions that were not removed.
+    /// Each element, with the tags of its additions that have not been removed.
     pub elements: BTreeMap<E, BTreeSet<Tag>>,
 }
 
@@ -151,7 +154,7 @@ impl<E: Data + 'static> DataType for ObservedRemoveSet<E> {
             SetWrite::Add(element) => {
                 let number = state.known.number(writer) + 1;
                 state.known.advance(writer, number);
-                // It stands for those that it has observed.
+                // The new tag supersedes the element's observed tags.
                 let tag = Tag { number, writer };
                 state.elements.insert(element, [tag].into());
             }
@@ -188,7 +191,7 @@ impl<E: Data + 'static> DataType for ObservedRemoveSet<E> {
     }
 }
 
-/// Whether a copy has known of an addition.
+/// Whether a replica has observed the addition with this tag.
 fn has_known(known: &VectorClock, Tag { number, writer }: Tag) -> bool {
     known.number(writer) >= number
 }

@@ -1,4 +1,4 @@
-//! Objects whose copies are merged, and become equal whatever is lost, repeated or overtaken.
+//! State-based CRDTs, whose replicas converge despite lost, duplicated and reordered messages.
 //!
 //! *Source.* M. Shapiro, N. Preguiça, C. Baquero, M. Zawirski: *Conflict-free Replicated Data Types*, SSS 2011.
 //!
@@ -12,14 +12,15 @@
 //! Value     ←
 //! ```
 //!
-//! Every process has a copy of all objects, and answers its clients at once, whoever else is down or cut off.
+//! Every process has a replica of every object. It responds without waiting for other processes, so
+//! it stays available during failures and partitions.
 //!
-//! A merge is the least copy that has everything of both: in whatever order copies are merged, and however often, the result is the
-//! same. So messages need no order, and a process that has heard of a write may pass it on: it sends a copy again to each process that
-//! is not known to have it, even if the writer is gone.
+//! Merging is commutative, associative and idempotent. Messages therefore need no ordering, and any
+//! process can relay a write. A process resends its state until each peer acknowledges it, so a
+//! write spreads even if its writer has failed.
 //!
-//! A message has the whole copy of one object. Where objects are large and writes small, [effects](super::operation_based) are less to
-//! send.
+//! A message carries the whole state of one object. For large objects with small writes,
+//! [operation-based](super::operation_based) replication sends less data.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -69,14 +70,14 @@ pub struct StateBased<K, T, R = Published> {
 }
 
 impl<K: Data, T: DataType> StateBased<K, T> {
-    /// Objects at this many processes, by the published rules.
+    /// Creates objects that are replicated on `processes` processes, with the published rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
 }
 
 impl<K: Data, T: DataType, R: Rules> StateBased<K, T, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     pub fn with_rules(processes: NonZeroU16, rules: R) -> Self {
         Self {
             processes,
@@ -85,7 +86,7 @@ impl<K: Data, T: DataType, R: Rules> StateBased<K, T, R> {
         }
     }
 
-    /// The decisions.
+    /// The rules that the protocol follows.
     pub fn rules(&self) -> &R {
         &self.rules
     }
@@ -94,20 +95,20 @@ impl<K: Data, T: DataType, R: Rules> StateBased<K, T, R> {
 /// A copy of an object.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Copy<S> {
-    /// How often this copy has changed: two copies of one process with the same version are equal.
+    /// Counts the changes to this copy. Versions are comparable only within one process.
     pub version: u64,
-    /// What was written.
+    /// The state of the data type.
     pub state: S,
 }
 
 /// The state of a process.
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 pub struct State<K: Data, T: DataType> {
-    /// The copies. The disk has them, or they are being written.
+    /// The local copies, including changes that are not yet durable.
     pub copies: BTreeMap<K, Copy<T::State>>,
-    /// The objects of which others are not known to have what this process has.
+    /// The objects whose latest state each peer may lack.
     pub behind: Behind<K>,
-    /// The limit on the numbers in others' copies.
+    /// The limit on the write numbers accepted from other processes.
     pub number_limit: NumberLimit,
 }
 
@@ -121,7 +122,7 @@ pub enum Message<K, S> {
         /// The copy.
         copy: Copy<S>,
     },
-    /// The response: the process has everything of this version on disk.
+    /// Acknowledges that the sender has durably merged this version.
     Merged {
         /// The object.
         key: K,
@@ -133,7 +134,7 @@ pub enum Message<K, S> {
 /// A timer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// Some process is not known to have everything.
+    /// Resends the unacknowledged copies.
     Resend,
 }
 
@@ -187,7 +188,6 @@ impl<K: Data, T: DataType, R: Rules> Protocol for StateBased<K, T, R> {
     }
 }
 
-/// A step of a process.
 type ObjectsStep<'a, K, T, R> = Step<'a, StateBased<K, T, R>, &'a mut State<K, T>>;
 
 impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
@@ -240,7 +240,7 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         held.map_or_else(T::State::default, |held| held.state.clone())
     }
 
-    /// Changes a copy: now all others are behind.
+    /// Persists a new state, and marks it as unacknowledged by every peer.
     fn store(&mut self, key: K, state: T::State) -> Copy<T::State> {
         let held = self.state.copies.get(&key);
         let version = held.map_or(0, |held| held.version) + 1;
@@ -254,7 +254,7 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         stored
     }
 
-    /// Another process sends its copy: it does not lack what that has.
+    /// Merges a peer's copy. If the result equals that copy, the peer is up to date.
     fn on_copy(&mut self, from: ProcessId, key: K, copy: Copy<T::State>) {
         let Copy { version, state } = copy;
         let held = self.held(&key);
@@ -283,7 +283,7 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         }
     }
 
-    /// Sends copies to processes that are not known to have what they have.
+    /// Resends the unacknowledged copies.
     fn resend(&mut self) {
         for (other, key) in self.state.behind.to_resend() {
             if let Some(copy) = self.state.copies.get(key) {

@@ -1,38 +1,40 @@
-//! Every decision of merged objects, each under its name and with its source.
+//! The rules of state-based CRDTs, with their sources.
 
 use auto_impl::auto_impl;
 
 use crate::replication::Tag;
 
-/// The decisions of merged objects: pure functions that return what to do. Those on data types are of Shapiro, Preguiça, Baquero,
-/// Zawirski: *A Comprehensive Study of Convergent and Commutative Replicated Data Types*, INRIA 7506, 2011.
+/// The rules of state-based CRDTs, as pure functions. The data types follow Shapiro, Preguiça,
+/// Baquero, Zawirski: *A Comprehensive Study of Convergent and Commutative Replicated Data Types*,
+/// INRIA 7506, 2011.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether a process that has merged this version of a copy has the current one.
+    /// Whether a peer that acknowledges version `merged` is up to date with version `current`.
     fn is_current(&self, merged: u64, current: u64) -> bool {
         merged == current
     }
 
-    /// The sum of what one process has added to a counter, if two copies have these: the higher, since the process adds to its own
-    /// copy only (PN-counter).
+    /// Merges two replicas' sums for one process in a PN-counter. The larger sum is the newer one,
+    /// because only that process increases it.
     fn sum(&self, own: i128, other: i128) -> i128 {
         own.max(other)
     }
 
-    /// Whether a register takes the value that was written with the tag `offered` in place of the one with the tag `held`: the last
-    /// writer wins (LWW-register).
+    /// Whether the value tagged `offered` replaces the value tagged `held` in an LWW register.
     fn is_later(&self, offered: Tag, held: Tag) -> bool {
         offered > held
     }
 
-    /// Whether a set keeps an addition that only one of two copies has, if the other one `has_known` of it: then it was removed there
-    /// (OR-set; without tombstones by A. Bieniusa et al.: *An Optimized Conflict-free Replicated Set*, INRIA 8083, 2012).
+    /// Whether an OR-set merge keeps an addition that only one replica holds. If the other replica
+    /// has observed the addition (`has_known`), it must have removed it. This rule needs no
+    /// tombstones (A. Bieniusa et al.: *An Optimized Conflict-free Replicated Set*, INRIA 8083,
+    /// 2012).
     fn keeps(&self, has_known: bool) -> bool {
         !has_known
     }
 }
 
-/// The published protocol: each default method as it stands.
+/// The published protocol: the default methods of [`Rules`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Published;
 

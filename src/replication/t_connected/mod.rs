@@ -2,7 +2,7 @@
 //!
 //! *Source.* This is a protocol for the *t-connected consistency* of S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of
 //! Consistent, Available, Partition-Tolerant Web Services*, SIGACT News 33(2), 2002, Definition 3: weaker than linearizability, and possible
-//! with time-outs.
+//! with timeouts.
 //!
 //! ```text
 //! client       process                               centre                        other processes
@@ -15,16 +15,19 @@
 //! Value     ←                                     ←  Version
 //! ```
 //!
-//! The centre orders the writes of each register. It resends the last version to each process until the process acknowledges it.
+//! A central process, the *centre*, orders the writes to each register. It resends the latest
+//! version to each process until that process acknowledges it.
 //!
 //! # A centre that does not respond
 //!
-//! After a time-out a process responds to its client without the centre. A write counts as done, and the process resends it until a version
-//! of the centre includes it. Until then the process returns this write to readers, and afterwards its copy. So every request is
-//! answered, however long the network stays cut. Once messages arrive again, the copies become equal.
+//! After a timeout, a process responds to its client without the centre. It acknowledges a write,
+//! and resends the write until a version from the centre includes it. A read returns that
+//! unconfirmed write if there is one, and otherwise the latest version received. Every request is
+//! therefore answered, however long a partition lasts. The copies converge when it heals.
 //!
-//! Whatever is lost, the writes of one register have one order, and no client goes back in it. Several registers together have no such
-//! order. A process resends only its last write to each register. The earlier ones are overwritten, and nobody else need see them.
+//! Even if messages are lost, the writes to one register are totally ordered, and each client
+//! observes them monotonically. There is no such order across registers. A process resends only its
+//! latest write to each register, because that write overwrites the earlier ones.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -75,14 +78,14 @@ pub struct TConnected<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> TConnected<K, V> {
-    /// Registers at this many processes, by the published rules.
+    /// Creates registers that are replicated on `processes` processes, with the published rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
 }
 
 impl<K: Data, V: Data, R: Rules> TConnected<K, V, R> {
-    /// The same by other rules.
+    /// Like [`Self::new`], but with custom rules.
     pub fn with_rules(processes: NonZeroU16, rules: R) -> Self {
         Self {
             processes,
@@ -101,7 +104,7 @@ pub struct Write<V> {
     pub value: V,
 }
 
-/// A version of a register, as the centre has made it.
+/// A version of a register, created by the centre.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[derive_where(Default)]
 pub struct Version<V> {
@@ -111,11 +114,11 @@ pub struct Version<V> {
     pub includes: VectorClock,
 }
 
-/// A register, as a process has it.
+/// A process's copy of a register.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[derive_where(Default)]
 pub struct Copy<V> {
-    /// The last version that the process has taken; at the centre, the last one of all.
+    /// The latest version that the process has stored. The centre's is always current.
     pub version: Version<V>,
     /// The process's own last write, until a version includes it.
     pub own: Option<Write<V>>,
@@ -143,14 +146,14 @@ impl<V> Copy<V> {
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct State<K, V> {
-    /// The registers. The disk has them, or they are being written.
+    /// The local copies, including changes that are not yet durable.
     pub copies: BTreeMap<K, Copy<V>>,
-    /// The requests without a response, by ticket. A read has its register, a write `None`.
+    /// The pending requests, by ticket. The value is the key for a read, and `None` for a write.
     pub pending: BTreeMap<Ticket, Option<K>>,
-    /// At the centre, the registers whose last version a process has not acknowledged. At another process, the registers whose last write
-    /// here the centre may lack.
+    /// At the centre, the registers whose latest version a process has not acknowledged. Elsewhere,
+    /// the registers with a local write that the centre has not confirmed.
     pub behind: Behind<K>,
-    /// The limit on the numbers of others' writes.
+    /// The limit on the write numbers accepted from other processes.
     pub number_limit: NumberLimit,
 }
 
@@ -172,7 +175,7 @@ pub enum Message<K, V> {
         ticket: Option<Ticket>,
         /// The register.
         key: K,
-        /// The process's own last write, if no version that it has includes it.
+        /// The sender's latest write, unless the centre has already confirmed it.
         own: Option<Write<V>>,
     },
     /// The centre's response, or a new version.
@@ -196,9 +199,9 @@ pub enum Message<K, V> {
 /// A timer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// The time after which the process responds to the request with this ticket itself.
+    /// The process stops waiting for the centre, and answers this request locally.
     Request(Ticket),
-    /// Somebody may lack something.
+    /// Resends the unacknowledged versions or writes.
     Resend,
 }
 
@@ -236,7 +239,7 @@ impl<K: Data, V: Data, R: Rules> Protocol for TConnected<K, V, R> {
             Step::new(self, me, state, effects).on_input(input);
         };
         match input {
-            // There may be many: each is set and cancelled with its request.
+            // Request timers can be numerous, so each is set and cancelled with its request.
             Input::Timeout(Timer::Request(_)) => step(state, input, effects),
             _ => with_timers(state, State::resend_timer, input, effects, step),
         }
@@ -258,7 +261,6 @@ impl<K: Data, V: Data, R: Rules> Protocol for TConnected<K, V, R> {
     }
 }
 
-/// A step of a process.
 type RegistersStep<'a, K, V, R> = Step<'a, TConnected<K, V, R>, &'a mut State<K, V>>;
 
 impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
@@ -281,7 +283,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
                     key,
                     version,
                 } if from == CENTRE && self.me != CENTRE => self.on_version(ticket, key, version),
-                // For another role.
+                // The sender or the receiver has the wrong role for this message.
                 _ => {}
             },
             // The centre has not responded in time.
@@ -298,7 +300,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.me == CENTRE && from != CENTRE && from.index() < self.protocol.processes()
     }
 
-    /// After a start the centre resends all versions. Another process resends its writes that no version includes.
+    /// After a restart, the centre resends all versions. Other processes resend their unconfirmed
+    /// writes.
     fn on_start(&mut self, copies: BTreeMap<K, Copy<V>>) {
         for (key, copy) in &copies {
             match self.me {
@@ -317,7 +320,6 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// The process's copy of a register.
     fn copy(&self, key: &K) -> Copy<V> {
         self.state.copies.get(key).cloned().unwrap_or_default()
     }
@@ -327,7 +329,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.persist(Record { key, copy });
     }
 
-    /// A client of a process other than the centre requests something.
+    /// Handles a request at a process other than the centre.
     fn on_request(&mut self, request: Request<K, V>) {
         let Request {
             ticket,
@@ -350,7 +352,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.send(CENTRE, Message::Ask { ticket, key, own });
     }
 
-    /// A client of the centre requests something: the centre has the last version.
+    /// The centre answers its own clients directly, because it has the latest version.
     fn on_request_at_centre(&mut self, request: Request<K, V>) {
         let copy = self.copy(&request.key);
         let response = match request.operation {
@@ -412,8 +414,9 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// The centre sends a version. A process ignores a response for which no request waits any more. So late responses change nothing, and a
-    /// model can forget them. The centre resends what the process lacks.
+    /// Handles a version from the centre. A response to a request that is no longer pending is
+    /// ignored, so that a model can discard late responses. The centre resends any version that the
+    /// process misses this way.
     fn on_version(&mut self, ticket: Option<Ticket>, key: K, version: Version<V>) {
         let is_late = ticket.is_some_and(|ticket| !self.state.pending.contains_key(&ticket));
         let mut copy = self.copy(&key);
@@ -447,14 +450,14 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
     /// A process has a version on disk.
     fn on_acknowledge(&mut self, from: ProcessId, key: &K, includes: &VectorClock) {
         let newest = self.copy(key).version.includes;
-        // The centre has made no version beyond its newest: such an acknowledgement is forged.
+        // An acknowledgement of a version beyond the centre's newest must be forged.
         let is_possible = newest.includes(includes);
         if is_possible && !self.protocol.rules.is_newer(includes, &newest) {
             self.state.behind.remove(from, key);
         }
     }
 
-    /// Responds to a client's request, if that has not happened. A read returns this value of its register.
+    /// Responds to a request if it is still pending. For a read, `value` computes the result.
     fn respond(&mut self, ticket: Ticket, value: impl FnOnce(&Self, &K) -> Option<V>) {
         if let Some(read) = self.state.pending.remove(&ticket) {
             let response = read.map_or(Response::Written, |key| Response::Value(value(self, &key)));
@@ -462,7 +465,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Sends what others may lack: the centre its versions, another process its own writes.
+    /// The centre resends unacknowledged versions. Other processes resend unconfirmed writes.
     fn resend(&mut self) {
         for (other, key) in self.state.behind.to_resend() {
             let (key, copy) = (key.clone(), self.copy(key));

@@ -1,31 +1,32 @@
-//! Every decision of t-connected registers, each under its name.
+//! The rules of t-connected registers.
 
 use auto_impl::auto_impl;
 
 use crate::replication::VectorClock;
 
-/// The decisions of t-connected registers: pure functions that return what to do.
+/// The rules of t-connected registers, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether the centre applies a process's write with this number, if it has applied those up to `applied`. Any other
-    /// number is of a repetition, or of a write that the process has overwritten since.
+    /// Whether the centre applies a process's write `number`, having applied its writes up to
+    /// `applied`. A lower or equal number marks a duplicate or an overwritten write.
     fn applies(&self, number: u64, applied: u64) -> bool {
         number > applied
     }
 
-    /// Whether a version is newer than the one that a process has: if it includes a write that the other one does not.
+    /// Whether `version` is newer than `held`, which means that it includes a write that `held`
+    /// lacks.
     fn is_newer(&self, held: &VectorClock, version: &VectorClock) -> bool {
         !held.includes(version)
     }
 
-    /// Whether a version that includes the writes of a process up to `included` includes the one with this number. Until then the
-    /// process returns its own write to readers, and resends it.
+    /// Whether a version with a process's writes up to `included` confirms its write `number`. The
+    /// process resends an unconfirmed write, and returns it to reads that time out.
     fn is_included(&self, number: u64, included: u64) -> bool {
         number <= included
     }
 }
 
-/// The protocol as it is meant: each default method as it stands.
+/// The standard rules: the default methods of [`Rules`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Published;
 
