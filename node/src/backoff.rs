@@ -1,4 +1,4 @@
-//! The attempts of a client: how long each may take, and the pauses between them.
+//! Timeouts and back-off for a client's retries.
 
 use std::time::Duration;
 
@@ -7,14 +7,15 @@ use tokio::time::Instant;
 
 use crate::environment::{deadline_in, now, sleep};
 
-/// The pause when a node is down, or nobody leads.
+/// The pause before a retry when a node is down or there is no leader.
 const PAUSE: Duration = Duration::from_millis(20);
-/// The longest pause: each is twice as long as the last one while nodes have too much to do.
+/// The limit of the exponential back-off while nodes are overloaded.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// The least time for an attempt. With less, a write would only be sent to have an unknown outcome.
+/// The minimum time for an attempt. A write with less time would probably end with an unknown
+/// outcome.
 const ATTEMPT_MIN: Duration = Duration::from_millis(40);
 
-/// Whether a request may still be answered before then.
+/// Whether enough time remains for another attempt.
 pub(crate) fn has_time(deadline: Instant) -> bool {
     deadline_in(ATTEMPT_MIN) < deadline
 }
@@ -48,15 +49,15 @@ impl Failures {
         (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
     }
 
-    /// Whether one of so many nodes has denied the request, and all others have too or are down. A
-    /// single denial is not final, because only that node's certificate may have expired.
+    /// Whether at least one node has denied the request, and every other node has denied it or is
+    /// down. A single denial is not final, because only that node's certificate may have expired.
     pub(crate) fn is_denied_by_all(&self, nodes: usize) -> bool {
         let count = |clue| self.0.iter().filter(|(_, its, _)| *its == clue).count();
         let denied = count(Clue::Denied);
         denied > 0 && denied + count(Clue::Unreachable) >= nodes
     }
 
-    /// The failure that explains most, or the latest of several.
+    /// The most informative failure. The latest one wins a tie.
     pub(crate) fn cause(self) -> String {
         match self.0.into_iter().max_by_key(|(_, clue, _)| *clue) {
             Some((node, Clue::Reason, why)) => format!("node {}: {why}", node.0),
@@ -72,7 +73,7 @@ impl Failures {
 pub(crate) struct Wait {
     /// The end of the wait, unless the request is long, or a long response is arriving.
     pub(crate) until: Instant,
-    /// The end in any case.
+    /// The hard deadline, which is never extended.
     pub(crate) deadline: Instant,
 }
 
@@ -101,8 +102,8 @@ impl Backoff {
         }
     }
 
-    /// Makes an attempt, which is given its deadline. A node has one turn to answer, and twice as long each time that it has not: it may be slow,
-    /// and not down.
+    /// Runs one attempt with the timeout `turn`. The timeout doubles each time that this node has
+    /// exceeded it, because the node may be slow rather than down.
     pub(crate) async fn attempt<T, E, F: Future<Output = Result<T, E>>>(
         &mut self,
         node: ProcessId,

@@ -1,4 +1,4 @@
-//! The encodings by which features fit into released formats.
+//! Reserved values that add features to released formats.
 //!
 //! Released programs reject a hello, a frame or a command with anything that they do not know, and
 //! released public types cannot get new variants or fields. Each later feature therefore occupies
@@ -34,11 +34,11 @@ pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 /// Clients count their requests from 0. No service's type of answers has a variant for a denial.
 pub(crate) const DENIAL: u64 = u64::MAX;
 
-/// The beginning of a denial's text, in the refusal of a hello and in a `CallError`. Both have only
-/// a text.
+/// The prefix that marks a denial in a refused hello or a `CallError`. Neither has a field for an
+/// error code.
 pub(crate) const DENIED: &str = "access denied: ";
 
-/// The beginning of the text of a `CallError` whose node runs on another cluster's store.
+/// The prefix of a `CallError`'s text when the node runs on another cluster's store.
 pub(crate) const WRONG_STORE: &str = "wrong store: ";
 
 /// The length that announces a control frame between nodes. It exceeds the limit of every released

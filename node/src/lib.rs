@@ -1,7 +1,37 @@
 //! Runs Quorate's protocols on real disks and TCP sockets, and provides their services and clients.
 //!
-//! To run a protocol of your own, start with [`Deployment`](deployment::Deployment). To use a running
-//! Raft cluster, start with [`key_value::Client`].
+//! # Example
+//!
+//! This client writes and reads a key in a running Raft cluster named `demo`. It needs a tokio
+//! runtime.
+//!
+//! ```no_run
+//! use std::sync::Arc;
+//! use std::time::Duration;
+//!
+//! use quorate_node::key_value::Client;
+//! use quorate_node::transport::Address;
+//!
+//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+//! let nodes: [Address; 3] = [
+//!     "127.0.0.1:4100".parse()?,
+//!     "127.0.0.1:4101".parse()?,
+//!     "127.0.0.1:4102".parse()?,
+//! ];
+//! let client = Arc::new(Client::new("demo", nodes, Duration::from_secs(5)));
+//!
+//! let mut session = client.session().await?;
+//! session.put("colour".into(), "blue".into()).await?;
+//! let value = client.get("colour".into()).await?;
+//! assert_eq!(value.as_deref(), Some("blue".as_bytes()));
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! See [`key_value::Client`] for the other requests. To run a protocol of your own, start with
+//! [`Deployment`](deployment::Deployment).
+//!
+//! # Modules
 //!
 //! Four modules are independent of the protocol:
 //!
@@ -14,7 +44,7 @@
 //!
 //! Each other module is a service and its client:
 //!
-//! * [`key_value`] is a key-value store on Raft.
+//! * [`key_value`] is a key-value store on Raft or Multi-Paxos.
 //! * [`ledger`] keeps sharded accounts, using two-phase or three-phase commit.
 //! * [`registers`] provides write-once registers on Paxos.
 //! * [`replication`] provides replicated registers, sets and counters with various consistency

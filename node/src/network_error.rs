@@ -1,4 +1,4 @@
-//! Why a connection is closed, or nothing is sent by it.
+//! Transport errors.
 
 use std::fmt::Display;
 use std::io;
@@ -9,14 +9,14 @@ use thiserror::Error;
 
 use crate::compatibility::{DENIED, VERSION, WRONG_STORE};
 
-/// Why a connection is closed, or nothing is sent by it.
+/// An error in listening, connecting, sending or receiving.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The network, or the other side's machine.
+    /// An I/O operation on a socket failed.
     #[error("{0}")]
     Network(io::Error),
-    /// This address can be reached from elsewhere, and nobody has allowed that.
+    /// The address is reachable from other machines, but remote access is not allowed.
     #[error(
         "{address} can be reached from other machines, but traffic is neither encrypted nor \
          authenticated: listen on 127.0.0.1, require TLS, or set allow-remote = true on a trusted \
@@ -26,7 +26,7 @@ pub enum Error {
         /// The address.
         address: Address,
     },
-    /// The machine's name is, on the machine itself, an address that others do not reach.
+    /// The host name resolves only to loopback addresses, which other machines cannot reach.
     #[error(
         "{address} resolves to a loopback address on this machine, so other machines cannot reach \
          it: correct the name in /etc/hosts, or use the IP address"
@@ -35,43 +35,43 @@ pub enum Error {
         /// The address.
         address: Address,
     },
-    /// The other side has said nothing for too long.
+    /// The other side did not respond in time.
     #[error("timed out waiting for the remote side")]
     Silent,
-    /// It is closed.
+    /// The connection is closed.
     #[error("the connection is closed")]
     Closed,
-    /// As much waits to be sent as may.
+    /// The send queue is full.
     #[error("the send queue is full")]
     Full,
-    /// Clients have more bytes under way than they may, and this one was the slowest.
+    /// The clients' memory budget was exceeded, and this client was the slowest.
     #[error(
         "the client buffers are full, and this client is the slowest: read responses sooner, or \
          raise `bytes` in [clients]"
     )]
     Evicted,
-    /// A frame is longer than frames may be.
+    /// A frame exceeds the size limit.
     #[error("a frame exceeds the limit of {max} bytes")]
     TooLong {
-        /// Bytes that are allowed.
+        /// The limit, in bytes.
         max: usize,
     },
-    /// A frame is not what one can decode.
+    /// A frame cannot be decoded.
     #[error("a frame cannot be decoded: {0}")]
     Malformed(postcard::Error),
-    /// A frame is longer than what is in it.
+    /// A frame has trailing bytes after its message.
     #[error("a frame has {bytes} trailing bytes")]
     Trailing {
         /// How many bytes come after the message.
         bytes: usize,
     },
-    /// A message has no encoding.
+    /// A message cannot be encoded.
     #[error("a message cannot be encoded: {0}")]
     NotEncoded(postcard::Error),
-    /// The other side speaks something else.
+    /// The other side is not a Quorate node or client.
     #[error("the remote side is not a Quorate node or client")]
     Foreign,
-    /// The other side is of another version.
+    /// The other side uses a different wire version.
     #[error(
         "wire version mismatch: received {found}, expected {VERSION}; run the same version on \
          both sides"
@@ -80,7 +80,7 @@ pub enum Error {
         /// The version that the other side speaks.
         found: u16,
     },
-    /// The other side is of another cluster.
+    /// The other side belongs to a different cluster.
     #[error(
         "cluster name mismatch: received {found:?}, expected {expected:?}; check that all \
          addresses belong to one cluster"
@@ -102,7 +102,7 @@ pub enum Error {
         /// The protocol of this side.
         expected: String,
     },
-    /// The other side knows another disk of a node.
+    /// The two sides know different store incarnations for a node.
     #[error(
         "node {} previously had a different store: if its disk was replaced, leave the node out, \
          because it could help elect a leader that lacks acknowledged writes (with Raft, run \
@@ -114,7 +114,7 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
-    /// A node names other disks than those that the client knows for its cluster.
+    /// A node's store incarnations differ from those that the client expects for its cluster.
     #[error(
         "{WRONG_STORE}node {} belongs to another cluster of the same name. If it was started on an \
          empty directory, stop it and run `quorate member replace {}`. If the whole cluster was \
@@ -148,7 +148,7 @@ pub enum Error {
     /// The other side is a new node.
     #[error("the node is new and is waiting for the rest of its cluster: start all nodes")]
     New,
-    /// The other side is a new node that has not met one of its peers.
+    /// The other side is a new node that has not completed a handshake with one of its peers.
     #[error("the node is new and has not completed a handshake with node {}: {why}", .peer.0)]
     NotMet {
         /// The peer.
@@ -156,10 +156,10 @@ pub enum Error {
         /// The reason.
         why: String,
     },
-    /// The other side is no node that is known here.
+    /// The node is not a known peer.
     #[error("node {node:?} is not a known peer: use the same addresses on all nodes")]
     Stranger {
-        /// The node that the other side says it is.
+        /// The unknown id.
         node: ProcessId,
     },
     /// The other side was removed from the cluster.
@@ -174,7 +174,7 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
-    /// Somebody else has answered.
+    /// The responder is not the node that was dialled.
     #[error("{} responded instead of node {expected:?}: use the same addresses on all nodes", other(.found))]
     OtherNode {
         /// The node that answered; `None` for a client.
@@ -188,7 +188,7 @@ pub enum Error {
         /// The highest number of connections.
         max: usize,
     },
-    /// One identity has its whole share of the connections.
+    /// One identity has used up its quota of connections.
     #[error("{identity} has {max} connections already: raise `connections` in [clients]")]
     TooManyOfIdentity {
         /// The holder of the certificate.
@@ -208,7 +208,7 @@ pub enum Error {
         /// The time for which the oldest write has waited.
         seconds: u64,
     },
-    /// The other side does not want to speak.
+    /// The other side refused the handshake.
     #[error("the node refused the connection: {}", .why.replace(char::is_control, " "))]
     Refused {
         /// The reason that the other side gives.

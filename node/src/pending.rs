@@ -1,4 +1,8 @@
-//! The requests of clients that a node has not answered yet, and the limits on further ones.
+//! Admission control and queues for clients' pending requests.
+//!
+//! A protocol with a timer for each request resends whatever is slow, so an overloaded node would
+//! do more and more work for each request. Services therefore limit their concurrent requests with
+//! a [`Window`], and queue the others outside the protocol.
 //!
 //! An accepted request waits in the queue of its *lane* until the lane's window lets it start. The
 //! requests of a lane need the same nodes, so a node that is down holds up no other lane.
@@ -17,12 +21,12 @@ use crate::window::{ACCEPTED, Arrival, STARTED, Window, count_shed};
 
 /// The most requests that may be pending at a node, over all lanes.
 const PENDING_MAX: Tunable = Tunable::new("pending requests", 1 << 8, 1 << 16);
-/// The size of pending requests, in bytes, at which a node refuses further writes. Their messages must fit the outbox for a peer several times:
-/// otherwise those that are resent displace the answers.
+/// The size of pending requests, in bytes, at which a node refuses further writes. A peer's outbox
+/// must hold several times this much, or retransmissions would crowd out responses.
 const PENDING_BYTES_MAX: Tunable = Tunable::new("bytes of pending requests", 1 << 20, 16 << 20);
-/// The time after which a request that has not started is refused, unless its window is still opening.
+/// The time after which a queued request is refused, unless its lane's window is still growing.
 const WAIT_MAX: Duration = Duration::from_secs(1);
-/// The number of lanes above which those that were idle for [`WAIT_MAX`] forget their windows.
+/// Above this number of lanes, the lanes that have been idle for [`WAIT_MAX`] are dropped.
 const LANES_MAX: usize = 64;
 
 /// The error message for a request that is refused because of these limits.
@@ -36,12 +40,12 @@ pub(crate) const DISK_NEARLY_FULL: &str =
 pub(crate) struct PendingRequests<R> {
     #[derive_where(skip)]
     lanes: BTreeMap<u64, Lane<R>>,
-    /// By the ticket under which the process knows each.
+    /// The requests submitted to the process, by ticket.
     started: HashMap<u64, Started>,
     queued: usize,
     /// The number of requests that were ever accepted.
     accepted: u64,
-    /// The bytes of all of them.
+    /// The total size of the names and values in all pending requests.
     bytes: usize,
     count: Gauge,
     latency: Histogram,
@@ -54,8 +58,8 @@ struct Lane<R> {
     started: usize,
     accepted_window: Window,
     started_window: Window,
-    /// The largest limit of the started window since the queue was last empty, and when it was reached.
-    /// A window that is still opening is no sign of overload, however long each round takes.
+    /// The largest limit of `started_window` since the queue was last empty, and when it was
+    /// reached. A queue does not indicate overload while the window is still growing.
     peak: (usize, Instant),
     last_used: Instant,
 }
@@ -63,7 +67,7 @@ struct Lane<R> {
 #[derive(Debug)]
 struct Accepted {
     caller: Caller,
-    /// Counts the requests of all lanes.
+    /// The order of acceptance across all lanes.
     number: u64,
     arrival: Arrival,
     bytes: usize,
@@ -74,7 +78,8 @@ struct Started {
     accepted: Accepted,
     lane: u64,
     arrival: Arrival,
-    /// The arrival at the node, without the time in which the window was still opening.
+    /// The request's arrival at the node, adjusted to exclude the time in which the window was
+    /// still growing.
     loaded: Arrival,
 }
 
@@ -113,12 +118,13 @@ impl<R> PendingRequests<R> {
         (self.queued + self.started.len()) as u64
     }
 
-    /// The size of their names and values.
+    /// The total size of the names and values in all pending requests.
     pub(crate) fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// Whether the node refuses another request. Reads are small: pending writes alone keep none out.
+    /// Whether the node refuses another request. The byte limit applies only to writes, because
+    /// reads are small.
     pub(crate) fn refuses(&self, lane: u64, is_write: bool) -> bool {
         let is_full = |lane: &Lane<R>| !lane.accepted_window.has_room(lane.len());
         let refuses = self.lanes.get(&lane).is_some_and(is_full)
@@ -130,7 +136,7 @@ impl<R> PendingRequests<R> {
         refuses
     }
 
-    /// Queues a request whose names and values have so many bytes.
+    /// Queues a request. `bytes` is the size of its names and values.
     pub(crate) fn accept(&mut self, lane: u64, caller: Caller, bytes: usize, request: R) {
         let lane = self.lanes.entry(lane).or_insert_with(Lane::new);
         let arrival = Arrival::beside(lane.len());
@@ -222,7 +228,7 @@ impl<R> PendingRequests<R> {
         );
     }
 
-    /// Updates the metric of their number.
+    /// Updates the gauge of pending requests.
     pub(crate) fn count(&self) {
         self.count.set(self.len() as f64);
     }

@@ -70,7 +70,7 @@ pub fn create_directory(directory: &Path) -> io::Result<()> {
     sync_name(directory)
 }
 
-/// Gives a file that root has just created to the owner of the directory that contains `path`.
+/// If root has created `new`, transfers it to the owner of the directory that contains `path`.
 pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
     let directory = directory_of(path).metadata()?;
     match new.metadata()?.uid() == 0 && directory.uid() != 0 {
@@ -93,7 +93,7 @@ fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
 }
 
 fn copy_owner(new: &File, model: &Metadata) -> io::Result<()> {
-    // Other users than root can change only the group.
+    // Users other than root can change only the group.
     unless_forbidden(fchown(new, None, Some(model.gid())))?;
     unless_forbidden(fchown(new, Some(model.uid()), None))
 }

@@ -1,9 +1,9 @@
-//! Limits on concurrent requests that follow their latency, so that they suit any machine.
+//! Concurrency limits that adapt to the measured latency, so that they suit any machine.
 //!
 //! A window grows by half with each round of timely responses, and shrinks by half with each round
-//! of late ones. A response is late if other requests have delayed it. The latency without them
-//! depends on the network and the disk, and is measured. It is an average, because a few requests need
-//! no round trip, and would make all others seem late.
+//! of late ones. A response is late if it takes much longer than the unloaded latency, which
+//! depends on the network and the disk. That latency is measured as an average, because some
+//! requests need no round trip, and a minimum would make all others seem late.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,8 @@ use crate::environment::{Milestone, Tunable, now, reach};
 const SAMPLE_MIN: u32 = 16;
 /// The longest time for which a measurement waits for the slower responses of a round.
 const SAMPLE_WAIT_MAX: Duration = Duration::from_secs(1);
-/// Group commit alone can double the latency, and some requests take more rounds than others.
+/// The tolerated multiple of the unloaded latency. Group commit alone can double the latency, and
+/// some requests take more rounds than others.
 const TOLERANCE: u32 = 3;
 
 /// The bounds of a [`Window`].
@@ -23,14 +24,15 @@ const TOLERANCE: u32 = 3;
 pub(crate) struct Bounds {
     least: Tunable,
     most: Tunable,
-    /// The delay by other requests that is still timely.
+    /// The queueing delay that is tolerated before a response counts as late.
     delay_max: Duration,
-    /// Whether the window is open wide until responses are late. Otherwise it grows only while it
-    /// is in use.
+    /// Whether the window starts at its maximum, and grows with every timely response. Otherwise it
+    /// starts at its minimum, and grows only under load.
     absorbs_bursts: bool,
 }
 
-/// The requests that a node accepts. They are answered before their clients try another node.
+/// Limits accepted requests, so that the node responds before its clients time out and try another
+/// node.
 pub(crate) static ACCEPTED: Bounds = Bounds {
     least: Tunable::new("fewest accepted requests", 2, 1 << 8),
     most: Tunable::new("most accepted requests", 2, 1 << 13),
@@ -38,8 +40,8 @@ pub(crate) static ACCEPTED: Bounds = Bounds {
     absorbs_bursts: true,
 };
 
-/// The requests on which a protocol works, if it has a timer for each. They are answered before
-/// those timers resend their messages, which would delay them further.
+/// Limits the requests inside a protocol that has a timer for each, so that they finish before the
+/// timers cause retransmissions.
 pub(crate) static STARTED: Bounds = Bounds {
     least: Tunable::new("fewest started requests", 1, 1 << 5),
     most: Tunable::new("most started requests", 1, 1 << 12),
@@ -52,7 +54,8 @@ pub(crate) struct Window {
     bounds: &'static Bounds,
     /// Twice the limit.
     halves: usize,
-    /// The lowest average latency since the network or the disk last proved slower than that.
+    /// The estimated latency without load: the lowest average so far. It is raised when the network
+    /// or the disk proves slower.
     unloaded: Duration,
     sample: Option<Sample>,
 }
@@ -104,7 +107,7 @@ impl Window {
         self.halves / 2
     }
 
-    /// Whether another request fits beside this many.
+    /// Whether the window admits another request while `requests` are in it.
     pub(crate) fn has_room(&self, requests: usize) -> bool {
         requests < self.limit()
     }

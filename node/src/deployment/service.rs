@@ -67,7 +67,8 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
         });
     }
 
-    /// One at a time, so that no output answers a request that the process has not yet received.
+    /// Submits one request at a time, so that no output is matched to a request that the process
+    /// has not received yet.
     fn submit(&mut self, _: &P::State) -> Vec<P::Request> {
         let Some(call) = self.queued.pop_front() else {
             return Vec::new();

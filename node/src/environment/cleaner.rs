@@ -1,4 +1,5 @@
-//! Frees large values on a thread of its own: to free a million allocations takes longer than a node may stand still.
+//! Frees large values on a background thread, because freeing many allocations would stall the
+//! event loop.
 
 use std::sync::LazyLock;
 use std::sync::mpsc::{Sender, channel};

@@ -68,7 +68,7 @@ impl FileSystem for OsFiles {
 
     fn sync_directory(&self, directory: &Path) -> io::Result<()> {
         let device = directory.metadata()?.dev();
-        // Any number of its ancestors may have been created with it.
+        // The directory's ancestors may be new too, so sync all those on the same device.
         for ancestor in directory.canonicalize()?.ancestors() {
             match File::open(ancestor) {
                 Ok(file) if file.metadata()?.dev() == device => file.sync_all()?,
@@ -87,7 +87,7 @@ impl FileSystem for OsFiles {
         if access == Access::Overwrite {
             file.try_lock()?;
             file.set_len(0)?;
-            // The engine has locks of its own.
+            // redb takes its own locks.
             file.unlock()?;
         }
         Ok(Box::new(FileBackend::new(file).map_err(io::Error::other)?))
@@ -126,7 +126,7 @@ impl FileSystem for OsFiles {
 
     fn copy_owner(&self, from: &Path, to: &Path) -> io::Result<()> {
         let (model, found) = (fs::metadata(from)?, fs::symlink_metadata(to)?);
-        // Root must not give away a file elsewhere, to which the directory's owner has linked.
+        // Skip links. Otherwise the directory's owner could make root change the owner of any file.
         if found.uid() == model.uid() || !found.is_file() || found.nlink() != 1 {
             return Ok(());
         }
@@ -151,11 +151,11 @@ impl FileSystem for OsFiles {
     }
 }
 
-/// Makes a directory that only its owner can use, with those above it that are missing.
+/// Creates a directory and its missing ancestors, accessible only to their owner.
 ///
 /// # Errors
 ///
-/// If the system does not allow it.
+/// If a directory cannot be created.
 pub fn create_directory(path: &Path) -> io::Result<()> {
     let mut builder = DirBuilder::new();
     builder.recursive(true).mode(0o700).create(path)

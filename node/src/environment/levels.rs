@@ -1,4 +1,4 @@
-//! The amounts that a node holds. A simulator reads them to find leaks and unfinished jobs.
+//! A node's resource usage, or *levels*. A simulator reads them to find leaks and unfinished jobs.
 
 /// The amount of one resource.
 #[derive(Clone, Copy, Debug)]

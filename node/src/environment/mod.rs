@@ -1,7 +1,11 @@
-//! The only access of nodes and clients to clocks, tasks, threads, sockets and files.
+//! The interface through which nodes and clients reach clocks, tasks, threads, sockets and files.
 //!
 //! Each function uses the operating system, unless a [`Simulator`] is installed on the calling
-//! thread. `clippy.toml` keeps the other modules from bypassing this one. TLS is not simulated.
+//! thread. One build therefore serves both production and simulation. Internal sizes and limits are
+//! [`Tunable`]s, which a simulator randomises.
+//!
+//! `clippy.toml` keeps other modules from bypassing this one. The exceptions are `tls`,
+//! `deployment` and `small_file`, which are not simulated.
 //!
 //! The public items exist for `quorate-simulation`, and may change in any release.
 

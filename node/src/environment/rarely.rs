@@ -1,4 +1,4 @@
-//! Futures that wait for a rare event beside a busy one.
+//! Avoids needless polling of futures that wait for rare events.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};

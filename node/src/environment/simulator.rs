@@ -21,7 +21,7 @@ pub type Pending<T> = Pin<Box<dyn Future<Output = T> + Send + Sync>>;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Milestone {
-    /// The node has reserved the place of a checkpoint.
+    /// The node has reserved a log position for a checkpoint.
     CheckpointBegun,
     /// A checkpoint or a snapshot has durably replaced the log.
     LogReplaced,
@@ -71,7 +71,7 @@ pub trait Simulator: FileSystem {
     }
     /// Records the levels of the node.
     fn report(&self, _levels: Levels) {}
-    /// The decisions about members. Tests of the simulator plant wrong ones.
+    /// The rules for roster decisions. Tests of the simulator substitute faulty rules.
     fn roster_rules(&self) -> &'static dyn Rules;
 }
 

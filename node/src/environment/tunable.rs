@@ -1,4 +1,4 @@
-//! Sizes and limits that are constant in a real node, and that a simulator draws.
+//! Sizes and limits that are constant in a real node, but randomised in a simulation.
 
 /// A size or a limit. A simulator may lower it for a whole run, so that a short run crosses it.
 #[derive(Clone, Copy, Debug)]

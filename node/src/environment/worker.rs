@@ -1,4 +1,4 @@
-//! A thread that waits for the disk. In a simulation it is a task.
+//! A thread for blocking disk I/O. In a simulation it is a task.
 
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex};

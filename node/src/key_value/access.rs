@@ -1,4 +1,4 @@
-//! Which certificates allow which calls, and whose sessions they use.
+//! Authorises calls by the client's certificate, and binds sessions to the client's identity.
 
 use quorate::raft::ClientId;
 use ring::digest::{SHA256, digest};

@@ -14,8 +14,8 @@ use crate::transport::Peers;
 /// The time that a peer is given to complete a handshake after it has begun to dial a new node.
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
-/// The most slots that a server of Multi-Paxos commits before it marks them as chosen. After a restart,
-/// it has to learn from its peers that the others are.
+/// The most slots that a Multi-Paxos server commits before it records them as chosen. After a
+/// restart, it must learn from its peers that the unrecorded slots are chosen.
 const UNMARKED_MAX: u64 = 32;
 
 /// The settings of a node of the key-value store.
@@ -28,14 +28,14 @@ pub struct MemberSettings {
     pub limits: Limits,
     /// The free space of the node's disk.
     pub disk: DiskSpace,
-    /// For a node that is not one of the first: a roster in which it has joined.
+    /// For a node that was added later: a roster that shows that it has joined.
     pub joined: Option<Roster>,
     /// New addresses of the members that may not be committed yet.
     pub relocation: Option<Relocation>,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
-    /// The address of the listener, and the version of the roster that has it. The listener follows
-    /// later rosters. With `None`, it stays where it is.
+    /// The listener's address, and the version of the roster that assigned it. The listener follows
+    /// later rosters. With `None`, it never moves.
     pub listens_at: Option<(Address, u64)>,
     /// The newest roster that the node has found while it started.
     pub(super) found: Option<Roster>,

@@ -1,11 +1,12 @@
-//! Backups: all pairs of a map as they were at one index, in a file.
+//! The backup file: all key-value pairs as of one log index.
 //!
 //! ```text
 //! "quorate backup\n"   version   header   part   part   …
 //! ```
 //!
-//! The version is a byte. The header and each part are encoded like messages, and have their length in front, in four bytes, and their hash (XXH3),
-//! in eight, the lowest first. The header has the number of parts and the hash of all pairs. So a file that was cut off or damaged is refused.
+//! The version is one byte. The header and each part consist of a little-endian `u32` length, a
+//! little-endian `u64` XXH3 hash, and postcard data. The header holds the number of parts and the
+//! hash of all pairs, so a truncated or damaged file is refused.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -23,9 +24,9 @@ use quorate::raft::{self, Durable, Index, Position, Sessions, Snapshot, StateMac
 
 /// The first bytes of a backup, in every version.
 const NAME: &[u8] = b"quorate backup\n";
-/// The version of what follows. Others are refused.
+/// The format's version. Other versions are refused.
 const VERSION: u8 = 1;
-/// Bytes of the longest part.
+/// The maximum size of a part, in bytes.
 const PART_MAX: usize = 8 << 20;
 
 /// A map as it was at one index.
@@ -33,13 +34,13 @@ const PART_MAX: usize = 8 << 20;
 pub struct Backup {
     /// The name of the cluster.
     pub cluster: String,
-    /// The contents, in short.
+    /// The backup's index, number of keys and hash.
     pub summary: Summary,
     /// The parts of the map.
     pub chunks: Vec<Chunk>,
 }
 
-/// The contents of a map at one index, in short.
+/// A summary of a map at one log index.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Summary {
     /// The index of the last entry that was applied.
@@ -63,22 +64,22 @@ pub enum BackupError {
     /// The file cannot be written or read.
     #[error(transparent)]
     File(#[from] io::Error),
-    /// The file is something else.
+    /// The file is not a backup.
     #[error("the file is not a Quorate backup")]
     Foreign,
-    /// The file is of another version.
+    /// The file has an unsupported version.
     #[error("the backup has version {found}, but this program supports only version {VERSION}")]
     Version {
         /// Its version.
         found: u8,
     },
-    /// The file ends too early, or has other contents than were written.
+    /// The file is truncated or corrupt.
     #[error("the backup is damaged or incomplete: make another backup")]
     Damaged,
 }
 
 impl Backup {
-    /// The applied state of a server of this cluster.
+    /// Creates a backup of a map whose last applied entry is `index`.
     pub(super) fn of(cluster: String, map: &Map, index: Index) -> Self {
         let (summary, chunks) = contents(map, index);
         Self {
@@ -119,11 +120,11 @@ impl Backup {
         Ok(())
     }
 
-    /// Reads a backup: all of the file.
+    /// Reads and verifies a backup. Trailing bytes are an error.
     ///
     /// # Errors
     ///
-    /// If the file cannot be read, or is no whole backup of this version.
+    /// If the file cannot be read, or is not an intact backup of a supported version.
     pub fn read(file: &mut impl Read) -> Result<Self, BackupError> {
         let mut name = [0; NAME.len()];
         let mut version = [0; 1];
@@ -156,12 +157,12 @@ impl Backup {
         }
     }
 
-    /// Puts the backup on the disk of a new node, as a snapshot that covers the whole log. All nodes of a new cluster get the same,
-    /// before any of them runs.
+    /// Writes the backup to a new Raft node's store, as a snapshot that covers the whole log.
+    /// Restore the same backup on all nodes of the new cluster before starting any of them.
     ///
     /// # Errors
     ///
-    /// If it cannot be written.
+    /// If the store cannot be written.
     pub fn restore(&self, store: &mut Store, node: ProcessId) -> Result<(), storage::Error> {
         let snapshot = self.snapshot();
         let mut durable = Durable {
@@ -181,7 +182,7 @@ impl Backup {
     ///
     /// # Errors
     ///
-    /// If it cannot be written.
+    /// If the store cannot be written.
     pub fn restore_multi_paxos(
         &self,
         store: &mut Store,
@@ -208,7 +209,8 @@ impl Backup {
     }
 }
 
-/// A map that is applied up to this index. The chunks share their pages with it.
+/// The summary and chunks of a map whose last applied entry is `index`. The chunks share the map's
+/// pages.
 pub(super) fn contents(map: &Map, index: Index) -> (Summary, Vec<Chunk>) {
     let summary = Summary {
         index,

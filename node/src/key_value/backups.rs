@@ -9,13 +9,13 @@ use crate::environment::{Levels, elapsed, now};
 
 /// The time after which a backup is dropped, if the client requests no further part.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
-/// The time after which another backup may take its place.
+/// The idle time after which another backup may replace an unfinished one.
 const REPLACED_AFTER: Duration = Duration::from_secs(3);
 
-/// The map as it was at one index. It shares its pages with the map, which copies those that it changes.
+/// A copy-on-write snapshot of the map at one index.
 #[derive(Debug)]
 struct BackupSource {
-    /// The number of the backup, which the client has drawn.
+    /// A random id that the client has chosen for the backup.
     number: u64,
     summary: Summary,
     chunks: Vec<Chunk>,
@@ -37,12 +37,11 @@ impl BackupSource {
         }
     }
 
-    /// Whether the client has gone.
     fn is_abandoned(&self) -> bool {
         elapsed(self.requested) > DROPPED_AFTER
     }
 
-    /// Whether no other backup may take its place yet.
+    /// Whether a client is still copying this backup, so that no other may replace it.
     fn is_busy(&self) -> bool {
         !self.is_complete && elapsed(self.requested) < REPLACED_AFTER
     }

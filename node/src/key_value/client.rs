@@ -1,4 +1,4 @@
-//! The client's end: it finds the leader, asks again, and says so when an outcome is unknown.
+//! The key-value client. It finds the leader, retries requests, and reports unknown outcomes.
 
 use std::fmt::{self, Display};
 use std::sync::Arc;
@@ -23,10 +23,10 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin};
 use quorate::roster::Disks;
 
-/// How long one node is given to answer at first, before another is asked.
+/// The initial timeout of one attempt, after which the client tries another node.
 const TURN: Duration = Duration::from_millis(500);
 
-/// A client of a cluster. It has one connection to each node that it has asked something.
+/// A client of a key-value cluster. It connects to each node on demand.
 ///
 /// The client follows membership changes, as long as it can reach one current member.
 #[derive(Debug)]
@@ -34,15 +34,16 @@ pub struct Client {
     id: ClientId,
     cluster: String,
     router: Router,
-    /// How long it goes on asking.
+    /// The total timeout of a request, including retries.
     patience: Duration,
-    /// How long one node is given to answer at first, before another is asked.
+    /// The initial timeout of one attempt, after which the client tries another node.
     turn: Duration,
     /// The node that the next request goes to.
     next: AtomicU16,
 }
 
-/// A client's session: its commands are done one after the other, each once.
+/// A client's session. Its commands are applied in order and at most once, even if they are
+/// retried.
 #[derive(Debug)]
 pub struct Session {
     client: Arc<Client>,
@@ -51,11 +52,12 @@ pub struct Session {
 }
 
 impl Client {
-    /// A client of the cluster of this name and these nodes, in the order of their numbers. It goes on asking for so long.
+    /// Creates a client of the named Raft cluster. `nodes` are in the order of their ids.
+    /// `patience` is the total timeout of each request, including retries.
     ///
     /// # Panics
     ///
-    /// If there are no nodes, or the operating system has no random numbers.
+    /// If `nodes` is empty, or the operating system's random number generator fails.
     pub fn new(
         cluster: &str,
         nodes: impl IntoIterator<Item: Into<Address>>,
@@ -89,7 +91,7 @@ impl Client {
 
     fn speaking(protocol: &str, cluster: &str, nodes: Vec<Address>, patience: Duration) -> Self {
         let router = Router::new(Calls::new(cluster, protocol, nodes));
-        // Anybody: a cluster's first node may be down.
+        // Start at a random node, because the first one may be down.
         let next = AtomicU16::new(fastrand::u16(..router.calls.count()));
         Self {
             id: ClientId(secret()),
@@ -101,7 +103,8 @@ impl Client {
         }
     }
 
-    /// Gives one node so long to answer, before it asks another. A node that was silent has twice as long when a request comes to it again.
+    /// Sets the timeout of one attempt, after which the client tries another node. The default is
+    /// 500 ms. Within a request, a node's timeout doubles each time that it expires.
     #[must_use]
     pub fn with_turn(self, turn: Duration) -> Self {
         Self { turn, ..self }
@@ -114,8 +117,8 @@ impl Client {
         self
     }
 
-    /// Refuses nodes that name other disks than these for the cluster's first nodes. A roster has
-    /// the same effect.
+    /// Refuses nodes that disagree with these store incarnations of the cluster's initial nodes. A
+    /// roster has the same effect.
     #[must_use]
     pub fn with_disks(self, disks: Disks) -> Self {
         self.router.calls.expect_disks(disks);
@@ -183,7 +186,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// If nobody opens it in time.
+    /// If the request is refused, or no leader responds in time.
     pub async fn session(self: &Arc<Self>) -> Result<Session, CallError> {
         self.session_by(self.deadline()).await
     }
@@ -197,16 +200,16 @@ impl Client {
                 sequence: 0,
             }),
             Ok(other) => Err(CallError::senseless(&other)),
-            // A session that nobody uses does no harm.
+            // The session may have been opened, but an unused session is harmless.
             Err(Failed { why, .. }) => Err(CallError::not_done(why)),
         }
     }
 
-    /// Reads: what is answered was so at some moment since it was asked.
+    /// Performs a linearizable read.
     ///
     /// # Errors
     ///
-    /// If nobody answers in time.
+    /// If the request is refused, or no leader responds in time.
     pub async fn read(&self, query: Query) -> Result<Reply, CallError> {
         match self.ask(Operation::Read(query), self.deadline()).await {
             Ok(Answer::Replied(reply)) => Ok(reply),
@@ -215,11 +218,11 @@ impl Client {
         }
     }
 
-    /// The value of a key.
+    /// Reads the value of a key linearizably. Returns `None` if the key is absent.
     ///
     /// # Errors
     ///
-    /// If nobody answers in time.
+    /// If the request is refused, or no leader responds in time.
     pub async fn get(&self, key: Bytes) -> Result<Option<Bytes>, CallError> {
         match self.read(Query::Get { key }).await? {
             Reply::Value(value) => Ok(value),
@@ -227,11 +230,11 @@ impl Client {
         }
     }
 
-    /// How a node is, as it says itself.
+    /// Requests a node's own view of its status.
     ///
     /// # Errors
     ///
-    /// If it does not answer in time.
+    /// If the node does not respond in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
         match self.inspect(node, Operation::Status).await? {
             Answer::Status(status) => Ok(status),
@@ -239,7 +242,8 @@ impl Client {
         }
     }
 
-    /// Requests a leadership transfer: to the node `to`, or to the first that has the whole log. Returns the new leader.
+    /// Transfers leadership to the node `to`, or with `None` to the first follower that has the
+    /// whole log. Returns the new leader.
     ///
     /// # Errors
     ///
@@ -253,11 +257,11 @@ impl Client {
         }
     }
 
-    /// Copies the map as it is at one index: with all writes that were acknowledged before.
+    /// Takes a consistent backup, which includes all writes acknowledged before the call.
     ///
     /// # Errors
     ///
-    /// If a part is not answered in time.
+    /// If the leader refuses or discards the backup, or a part does not arrive in time.
     pub async fn backup(&self) -> Result<Backup, CallError> {
         let backup = fastrand::u64(..);
         let begin = Operation::BeginBackup { backup };
@@ -277,7 +281,8 @@ impl Client {
         })
     }
 
-    /// Copies a part of a backup. No other node has it, so that this one is given all the time.
+    /// Copies one part of a backup. Only this node has the backup, so the attempt may use the whole
+    /// timeout.
     fn copy_part(
         &self,
         node: ProcessId,
@@ -321,7 +326,7 @@ impl Client {
         }
     }
 
-    /// Asks a node how it is.
+    /// Sends one request over an operator connection.
     fn inspect(
         &self,
         node: ProcessId,
@@ -350,7 +355,7 @@ impl Client {
         self.router.calls.nodes()
     }
 
-    /// When a request that begins now is given up.
+    /// The deadline of a request that begins now.
     fn deadline(&self) -> Instant {
         deadline_in(self.patience)
     }
@@ -360,7 +365,8 @@ impl Client {
         answered.map(|(_, answer)| answer)
     }
 
-    /// Asks the leader until the deadline. Returns the node that has answered, too.
+    /// Sends an operation to the leader, with retries until the deadline. Also returns the node
+    /// that responded.
     async fn ask_leader(
         &self,
         operation: Operation,
@@ -415,7 +421,7 @@ impl Client {
                     }) => failures.has_denied(leader),
                     _ => failures.is_denied_by_all(self.router.count()),
                 };
-                // What cannot be answered any more is not asked.
+                // Do not start an attempt that cannot succeed.
                 if is_final || is_denied || !has_time(deadline) {
                     let why = match is_final {
                         true => trouble.to_string(),
@@ -435,7 +441,7 @@ impl Client {
                     Trouble::NoAnswer(_) => None,
                 };
                 let next = leader.unwrap_or_else(|| self.router.after(node));
-                // Others may have moved on already.
+                // A concurrent request may already have chosen another node.
                 let order = Ordering::Relaxed;
                 let _ = self.next.compare_exchange(node.0, next.0, order, order);
                 if leader.is_none_or(|leader| leader == node) {
@@ -452,11 +458,12 @@ impl Session {
         &self.client
     }
 
-    /// Does a command, once.
+    /// Executes a command at most once, with retries until the client's timeout.
     ///
     /// # Errors
     ///
-    /// If it is not done, or nobody has said in time whether it is.
+    /// If the command is refused or times out. The [`CallError`] says whether it may have taken
+    /// effect.
     pub async fn execute(&mut self, command: Command) -> Result<Reply, CallError> {
         let deadline = self.client.deadline();
         let (mut backoff, mut is_reopened) = (Backoff::until(deadline), false);
@@ -473,14 +480,16 @@ impl Session {
             match self.client.ask(operation, deadline).await {
                 Ok(Answer::Replied(reply)) => return Ok(reply),
                 Ok(other) => return Err(CallError::senseless(&other)),
-                // It was not used for long. What was not done before is done in a new one.
+                // The session has expired. The command was not applied, so retry it in a new
+                // session.
                 Err(failed) if failed.has_ended && !failed.is_unknown && has_time(deadline) => {
-                    // Too many clients evict each other's new sessions before they are used.
+                    // Back off on a second expiry: too many clients are evicting each other's new
+                    // sessions.
                     if std::mem::replace(&mut is_reopened, true) {
                         backoff.pause(true).await;
                     }
                     *self = self.client.session_by(deadline).await?;
-                    // What cannot be answered in time is not asked: its outcome would be unknown.
+                    // A command sent this late would probably time out with an unknown outcome.
                     if !has_time(deadline) {
                         return Err(failed.into());
                     }
@@ -490,11 +499,11 @@ impl Session {
         }
     }
 
-    /// Gives a key a value.
+    /// Sets the value of a key.
     ///
     /// # Errors
     ///
-    /// If it is not done, or nobody has said in time whether it is.
+    /// As for [`Session::execute`].
     pub async fn put(&mut self, key: Bytes, value: Bytes) -> Result<(), CallError> {
         match self.execute(Command::Put { key, value }).await? {
             Reply::Done => Ok(()),
@@ -502,20 +511,21 @@ impl Session {
         }
     }
 
-    /// Takes a key out. Returns whether it was there.
+    /// Deletes a key. Returns whether it existed.
     ///
     /// # Errors
     ///
-    /// If it is not done, or nobody has said in time whether it is.
+    /// As for [`Session::execute`].
     pub async fn delete(&mut self, key: Bytes) -> Result<bool, CallError> {
         self.swap(Command::Delete { key }).await
     }
 
-    /// Gives a key a value, or takes it out, if it has the value that is expected. Returns whether it had.
+    /// Sets a key to `new` if its value equals `expected`, and returns whether it did. In both
+    /// arguments, `None` means that the key is absent.
     ///
     /// # Errors
     ///
-    /// If it is not done, or nobody has said in time whether it is.
+    /// As for [`Session::execute`].
     pub async fn compare_and_swap(
         &mut self,
         key: Bytes,
@@ -534,11 +544,11 @@ impl Session {
     }
 }
 
-/// Why asking has come to an end.
+/// The final failure of a request, after any retries.
 struct Failed {
-    /// Whether it may have been done.
+    /// Whether the request may have taken effect.
     is_unknown: bool,
-    /// Whether there is no such session.
+    /// Whether the session has expired.
     has_ended: bool,
     why: String,
 }
@@ -549,7 +559,7 @@ impl From<Failed> for CallError {
     }
 }
 
-/// Why one node has not done it.
+/// The failure of one attempt.
 #[derive(Debug)]
 enum Trouble {
     NoAnswer(NoAnswer),
@@ -567,7 +577,7 @@ impl Trouble {
         }
     }
 
-    /// Whether the node has too many requests, or clients.
+    /// Whether the node has too many requests or connections.
     fn is_overload(&self) -> bool {
         match self {
             Self::NoAnswer(why) => why.is_overload(),
@@ -576,7 +586,7 @@ impl Trouble {
         }
     }
 
-    /// Whether it may have been done.
+    /// Whether the request may have taken effect.
     fn is_unknown(&self) -> bool {
         match self {
             Self::NoAnswer(why) => why.is_unknown(),

@@ -1,4 +1,8 @@
-//! Decides when a snapshot replaces the log, and takes the node through the steps.
+//! Schedules snapshots, and drives the compaction of the log.
+//!
+//! The server captures a snapshot in memory, and the node writes it in the background. The server
+//! compacts its log only after the snapshot is durable, and keeps the entries committed meanwhile.
+//! The Raft instance `snapshot-first` models these two steps separately.
 
 use std::any::Any;
 use std::time::Instant;
@@ -43,15 +47,15 @@ pub(super) fn entry_bytes(entry: &Entry<Command>) -> usize {
 /// The state of a compaction.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Phase {
-    /// There is none.
+    /// No compaction is in progress.
     None,
-    /// The server is to take a snapshot.
+    /// A snapshot is due, but has not been requested yet.
     Begins,
-    /// The server was asked for a snapshot.
+    /// The snapshot has been requested from the server.
     Requested,
     /// The snapshot is being written to the disk.
     Writes,
-    /// The snapshot is on the disk, and is to replace the log.
+    /// The snapshot is durable, and can now replace the log.
     Ends,
 }
 
@@ -62,8 +66,8 @@ pub(super) struct Compaction {
     uncompacted: Uncompacted,
     /// The size of the uncompacted entries, in bytes, at which the next snapshot is requested.
     threshold: u64,
-    /// A share of the log that is compacted in this iteration of the event loop, so that the step
-    /// frees little. Another thread frees the rest.
+    /// Keeps the compacted entries alive during the step, so that a background thread frees them
+    /// instead of the event loop.
     compacted: Option<Box<dyn Any + Send>>,
     reclaim: Reclaim,
     /// The size of the keys and values when the latest snapshot was requested, in bytes.
@@ -94,7 +98,8 @@ impl Compaction {
         disk: &DiskSpace,
     ) {
         if state.taken.is_none() && self.phase != Phase::Begins {
-            // There was nothing to take, or a later snapshot of the leader has replaced it.
+            // There was nothing to compact, or a newer snapshot from the leader has superseded this
+            // one.
             self.phase = Phase::None;
         }
         if let Some(entries) = self.compacted.take() {
@@ -134,7 +139,7 @@ impl Compaction {
             Phase::Ends => {
                 self.phase = Phase::None;
                 self.compacted = Some(log.share_log());
-                // A later snapshot of the leader may have replaced it.
+                // A newer snapshot from the leader may have superseded this one.
                 log.replica(me).taken.map(|_| Request::Compact)
             }
             Phase::None | Phase::Requested | Phase::Writes => None,

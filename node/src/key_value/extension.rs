@@ -1,5 +1,5 @@
-//! The client wire of nodes that support membership changes. It appends variants to the encodings
-//! of [`Operation`] and of `Result<Answer, Refusal>`, so older clients keep working.
+//! The client protocol of nodes that support membership changes. It appends variants to the
+//! encodings of [`Operation`] and of `Result<Answer, Refusal>`, so older clients keep working.
 
 use std::collections::BTreeMap;
 
@@ -50,8 +50,8 @@ pub(super) enum Request<C = Call> {
     BeginBackup(u64),
     CopyPart(u64, u64),
     Hashes,
-    /// The version of the client's roster, and its call. A node with a newer roster responds with
-    /// that instead.
+    /// The version of the client's roster, and its call. A node with a newer roster returns that
+    /// roster instead of serving the call.
     Versioned(u64, C),
 }
 

@@ -41,7 +41,8 @@ impl Forwarder {
         PENDING_MAX.get().abs_diff(self.slots.available_permits())
     }
 
-    /// Answers `caller` with the leader's response, in which only the nodes `listed` are named.
+    /// Forwards an operation to the leader, and relays the response without any nodes outside
+    /// `listed`.
     pub(super) fn forward(
         &self,
         (leader, address): (ProcessId, &Address),
@@ -56,7 +57,7 @@ impl Forwarder {
         reach(Milestone::Forwarded);
         let calls = Arc::clone(&self.calls);
         calls.set_address(leader, address.clone());
-        // No node forwards a versioned request again, and no node has a higher version.
+        // A versioned request is never forwarded again, and the maximum version is never outdated.
         let request = Request::Versioned(u64::MAX, Call::Operation(operation));
         spawn(async move {
             let response = calls.ask(leader, request, deadline_in(TIMEOUT)).await;
@@ -70,7 +71,7 @@ impl Forwarder {
     }
 }
 
-/// Removes from a response the nodes that a client would look up in vain.
+/// Removes from a response the nodes whose addresses the client does not know.
 pub(super) fn naming_only(
     known: ProcessSet,
     mut response: Result<Answer, Refusal>,

@@ -1,4 +1,8 @@
 //! The replicated state of the key-value store: its pairs and its members.
+//!
+//! A configuration entry is a command of the state machine, so no released format needs a new
+//! variant, and a snapshot carries the membership as state. [`Map`] wraps [`WithMembers`], and adds
+//! only an encoding.
 
 use bytes::Bytes;
 use quorate::raft::{Encoding, Membership, StateMachine, WithMembers};
@@ -14,27 +18,28 @@ const _: () = assert!(RESERVED_KEY.len() > KEY_MAX + 1);
 
 type Inner = WithMembers<Pairs, Changes>;
 
-/// The map. It also keeps the members of the cluster, which clients see in no read or hash.
+/// The key-value state machine. It also stores the cluster's members, which are excluded from reads
+/// and hashes.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Map(Inner);
 
 impl Map {
-    /// Bytes of all commands that were applied, ever.
+    /// The total size of all commands ever applied, in bytes.
     pub fn written(&self) -> u64 {
         self.0.machine.written
     }
 
-    /// The hash of all pairs: two maps with the same pairs have the same, in every version.
+    /// The hash of all pairs. It depends only on the pairs, and is stable across releases.
     pub fn pairs_hash(&self) -> u64 {
         self.0.machine.pairs_hash
     }
 
-    /// How many keys there are.
+    /// The number of keys.
     pub fn len(&self) -> usize {
         self.0.machine.count
     }
 
-    /// Whether there are none.
+    /// Whether the map has no keys.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

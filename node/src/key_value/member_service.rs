@@ -25,7 +25,7 @@ use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
 const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
 /// How long a leader waits for members to come up or go down before it refuses a change.
 const SETTLING: Duration = Duration::from_secs(1);
-/// The time after which a leader assumes that the client of such a change has given up.
+/// The time after which a leader assumes that the client of a waiting change has given up.
 const ABANDONED: Duration = Duration::from_secs(10);
 
 /// [`KeyValue`] with membership changes. [`assemble`](super::assemble) builds a node with it.
@@ -40,10 +40,10 @@ pub struct MemberService {
     listed: ProcessSet,
     forwarder: Forwarder,
     coordinator: Coordinator<(Change, Caller)>,
-    /// Whether the coordinator has decided in this iteration of the event loop. It would repeat a
-    /// proposal that Raft has refused forever.
+    /// Whether the coordinator has decided in this iteration of the event loop. Without this flag,
+    /// it would loop forever on a proposal that Raft refuses.
     has_decided: bool,
-    /// Whether the store is known to be marked as one that may hold updates.
+    /// Whether [`Self::mark_store`] has been called in this run.
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
@@ -114,7 +114,8 @@ impl MemberService {
         }
     }
 
-    /// Marks the store before an update reaches it, because older programs would misread one.
+    /// Saves the roster before a membership update is logged. Older releases would misread the
+    /// update, and refuse a store with a roster.
     fn mark_store(&mut self) {
         // Each write wakes the event loop, which repeats a refused proposal.
         if !std::mem::replace(&mut self.is_marked, true) {
@@ -156,7 +157,8 @@ impl MemberService {
         let Role::Leader(leader) = &state.role else {
             return self.redirect(state);
         };
-        // Until then, a new leader may not have applied the latest change.
+        // Until it commits an entry of its own term, a new leader may not have applied the latest
+        // change.
         if state.commit < leader.first {
             return Response::Pending;
         }
@@ -325,7 +327,7 @@ impl Service<Protocol> for MemberService {
     }
 
     fn submit(&mut self, state: &State<Map>) -> Vec<Request<Map>> {
-        // This precedes the write of the records that this iteration has produced.
+        // Update the roster now, so that it is saved with this iteration's records.
         self.update_roster(state);
         let mut requests = self.inner().submit(state);
         if !std::mem::replace(&mut self.has_decided, true)
@@ -392,7 +394,8 @@ impl Service<Protocol> for MemberService {
         self.inner().duration(timer)
     }
 
-    /// A new node does not campaign while its peers may still contradict it.
+    /// A new node does not campaign during its probation, while a peer may still report that its
+    /// store was replaced.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
         self.store.timeouts.probation = self.peers.probation_left();
         self.inner().duration_in(state, timer)

@@ -27,7 +27,7 @@ pub(super) enum Record {
     Term(Term, Option<ProcessId>),
     /// The last index that stays, and batches of entries.
     Append(Index, Vec<(Term, Vec<Entry>)>),
-    /// The last position, the chunks, and whether the entries behind the snapshot stay.
+    /// The last position, the chunks, and whether the entries after the snapshot are kept.
     Snapshot(Position, Vec<Chunk>, bool),
 }
 

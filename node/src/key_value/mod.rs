@@ -1,14 +1,16 @@
 //! A replicated map from keys to values, over Raft or Multi-Paxos.
 //!
-//! [`Map`] is the state machine: what the log's commands do. [`KeyValue`] is what a node offers to clients: it collects what
-//! they ask, so that all of a turn is one proposal and one round of reads, and answers when the process tells. [`Client`] is
-//! the other end: it finds the leader, asks again within its session, and says so when an outcome is unknown.
+//! [`Map`] is the state machine. [`KeyValue`] is a node's service: it batches the requests of each
+//! iteration of the event loop into one proposal and one round of reads. [`Client`] finds the
+//! leader, retries requests, and reports unknown outcomes.
 //!
-//! Writes are applied once, however often they are asked, within a [`Session`]. Reads are linearizable.
+//! Within a [`Session`], a write is applied at most once, however often it is retried. Reads are
+//! linearizable.
 //!
-//! [`MemberService`] wraps [`KeyValue`] for a cluster that can [change](Client::change) its members.
-//! [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds one of Multi-Paxos, whose
-//! members are fixed. The service knows either protocol as a [`ReplicatedLog`].
+//! [`MemberService`] wraps [`KeyValue`] for a Raft cluster, which can [change](Client::change) its
+//! members. [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds a
+//! Multi-Paxos node, whose members are fixed. The service reads either protocol only through
+//! [`ReplicatedLog`].
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -69,18 +71,18 @@ pub const PROTOCOL: &str = "raft key-value";
 /// The protocol of the nodes that [`assemble_multi_paxos`] builds.
 pub type MultiPaxosProtocol = MultiPaxos<Map>;
 
-/// The name of that protocol in handshakes and in stores.
+/// The name of [`MultiPaxosProtocol`] in handshakes and stores.
 pub const MULTI_PAXOS: &str = "multi-paxos key-value";
 
-/// Bytes of the longest key.
+/// The maximum size of a key, in bytes.
 pub const KEY_MAX: usize = 1 << 10;
-/// Bytes of the longest value.
+/// The maximum size of a value, in bytes.
 pub const VALUE_MAX: usize = 1 << 20;
 
-/// A command: it changes the map.
+/// A command that changes the map.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Command {
-    /// Gives a key a value. Answered by [`Reply::Done`].
+    /// Sets the value of a key. Answered by [`Reply::Done`].
     Put {
         /// The key.
         #[serde(deserialize_with = "packed::deserialize")]
@@ -89,12 +91,12 @@ pub enum Command {
         #[serde(deserialize_with = "packed::deserialize")]
         value: Bytes,
     },
-    /// Takes a key out. Answered by [`Reply::Swapped`]: whether it was there.
+    /// Deletes a key. Answered by [`Reply::Swapped`], which says whether the key existed.
     Delete {
         /// The key.
         key: Bytes,
     },
-    /// Gives a key a value, or takes it out, if it has the value that is expected. Answered by [`Reply::Swapped`].
+    /// Sets or deletes a key if it has the expected value. Answered by [`Reply::Swapped`].
     CompareAndSwap {
         /// The key.
         key: Bytes,
@@ -106,8 +108,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether a nearly full disk refuses the command. Deletes, and the sessions that they need, must
-    /// stay possible, because they are the way to get space back.
+    /// Whether the command is refused when the disk is nearly full. Deletes and new sessions stay
+    /// possible, because clients need them to free space.
     fn stores_a_value(&self) -> bool {
         matches!(
             self,
@@ -116,7 +118,7 @@ impl Command {
     }
 }
 
-/// A query: it reads the map.
+/// A read-only query of the map.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Query {
     /// The value of a key. Answered by [`Reply::Value`].
@@ -126,11 +128,11 @@ pub enum Query {
     },
     /// Keys and their values, in order. Answered by [`Reply::Pairs`].
     Range {
-        /// From this key on.
+        /// The lower bound, inclusive.
         from: Bytes,
-        /// And before this one, if there is one.
+        /// The upper bound, exclusive. `None` means no bound.
         to: Option<Bytes>,
-        /// At most so many.
+        /// The maximum number of pairs. A reply is also limited in size.
         limit: u64,
     },
 }
@@ -138,17 +140,18 @@ pub enum Query {
 /// The map's reply to a command or a query.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Reply {
-    /// It is done.
+    /// The put was applied.
     Done,
-    /// Whether it was done.
+    /// Whether the comparison succeeded, or the deleted key existed.
     Swapped(bool),
-    /// The value, if the key is there.
+    /// The key's value, or `None` if the key is absent.
     Value(Option<Bytes>),
-    /// Keys and values, and whether there are more: ask again from behind the last.
+    /// One page of a range.
     Pairs {
-        /// In order.
+        /// The pairs, in ascending order of keys.
         pairs: Vec<(Bytes, Bytes)>,
-        /// Whether there are more.
+        /// Whether the range has further pairs. To get them, query again from just after the last
+        /// key.
         more: bool,
     },
 }

@@ -1,4 +1,4 @@
-//! The requests of clients and the answers of nodes. Their encoding is the client wire.
+//! The requests of clients and the responses of nodes. Their encoding is part of the wire format.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin, Term};
@@ -9,48 +9,50 @@ use super::{Chunk, Command, Query, Reply, Summary};
 /// A request of a client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
-    /// To open a session. Answered by [`Answer::Opened`].
+    /// Opens a session. Answered by [`Answer::Opened`].
     Open {
         /// The client.
         client: ClientId,
     },
-    /// To change the map. Answered by [`Answer::Replied`].
+    /// Changes the map. Answered by [`Answer::Replied`].
     Execute {
-        /// The session, and the number of the command in it.
+        /// The session, and the command's sequence number.
         origin: Origin,
         /// The command.
         command: Command,
     },
-    /// To read. Answered by [`Answer::Replied`].
+    /// Performs a linearizable read. Answered by [`Answer::Replied`].
     Read(Query),
-    /// To get the status of this node, whether it leads or not. Answered by [`Answer::Status`].
+    /// Requests the status of this node, which need not be the leader. Answered by
+    /// [`Answer::Status`].
     Status,
-    /// To transfer leadership. Answered by [`Answer::Leads`].
+    /// Transfers leadership. Answered by [`Answer::Leads`].
     TransferLeadership {
         /// The target. `None`: the first node that has the whole log.
         to: Option<ProcessId>,
     },
-    /// To begin a backup: a copy of the map as it is at one index, with all writes that were acknowledged before. Answered by
+    /// Begins a consistent backup, which includes all writes acknowledged so far. Answered by
     /// [`Answer::Backup`].
     BeginBackup {
-        /// The number of the backup, which the client has drawn.
+        /// A random id that the client has chosen for the backup.
         backup: u64,
     },
-    /// To copy a part of a backup. Answered by [`Answer::Part`].
+    /// Requests one part of a backup. Answered by [`Answer::Part`].
     CopyPart {
-        /// The number of the backup.
+        /// The backup's id.
         backup: u64,
         /// The number of the part, from 0.
         part: u64,
     },
-    /// To compare the maps of nodes. Answered by [`Answer::Hashes`].
+    /// Requests the recent hashes of this node's map, to compare replicas. Answered by
+    /// [`Answer::Hashes`].
     Hashes,
 }
 
 /// A node's answer to a client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Answer {
-    /// A session, by its name.
+    /// The id of the new session.
     Opened(Index),
     /// The map's reply.
     Replied(Reply),
@@ -60,7 +62,7 @@ pub enum Answer {
     Leads(ProcessId),
     /// A backup has begun.
     Backup {
-        /// The contents, in short.
+        /// The backup's index, number of keys and hash.
         summary: Summary,
         /// The number of parts.
         parts: u64,
@@ -71,35 +73,37 @@ pub enum Answer {
     Hashes(Vec<(Index, u64)>),
 }
 
-/// Why a node does not do what it is asked.
+/// The reason why a node refuses a request.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Refusal {
-    /// It does not lead. It is not done.
+    /// The node is not the leader. The request has no effect.
     NotLeader {
         /// The leader, if the node knows one.
         leader: Option<ProcessId>,
     },
-    /// It has led when it was asked, and does no more. Whether it is done is not known.
+    /// The node lost its leadership while the request was pending. The outcome is unknown.
     Deposed {
         /// The leader, if the node knows one.
         leader: Option<ProcessId>,
     },
-    /// Too much is under way. It is not done.
+    /// The node is overloaded, or is transferring leadership. The request has no effect.
     Full,
-    /// The session has ended, or never was. It is not done; of the same command asked earlier that is not known.
+    /// The session has expired or never existed. This attempt has no effect, but an earlier attempt
+    /// of the same command may have been applied.
     Ended,
-    /// A key or value is too long. It is not done.
+    /// A key or a value is too long. The request has no effect.
     TooLong {
-        /// Of how many bytes a key may be.
+        /// The maximum size of a key, in bytes.
         key_max: u64,
-        /// Of how many bytes a value may be.
+        /// The maximum size of a value, in bytes.
         value_max: u64,
     },
     /// The leadership transfer has failed: there is no such node, or it was not elected in time.
     NotTransferred,
-    /// The node does not have this backup, or not any more.
+    /// The backup is unknown to the node, or has been discarded.
     NoBackup,
-    /// The leader's disk is nearly full, or that of a follower which it needs. The request has no effect.
+    /// The disk of the leader, or of a follower that its quorum needs, is nearly full. The request
+    /// has no effect.
     DiskNearlyFull,
 }
 
@@ -110,21 +114,22 @@ pub struct Status {
     pub node: ProcessId,
     /// The node's role in its term.
     pub role: Role,
-    /// The latest term that it has seen.
+    /// The node's current term, or its promised ballot with Multi-Paxos.
     pub term: Term,
     /// The leader, if the node knows one.
     pub leader: Option<ProcessId>,
-    /// The index up to which it has committed, and applied.
+    /// The commit index. All entries up to it have been applied.
     pub commit: Index,
-    /// The last index in its log.
+    /// The last index in the node's log.
     pub last: Index,
-    /// The index up to which a snapshot has taken the log's place.
+    /// The last index that the node's snapshot covers, or 0 without a snapshot.
     pub snapshot: Index,
-    /// How many keys there are.
+    /// The number of keys.
     pub keys: u64,
-    /// If it leads, up to where the others' logs are known to agree.
+    /// The match index of each follower. Empty unless the node is the leader.
     pub matched: Vec<(ProcessId, Index)>,
-    /// If it leads, the others that have lost entries which they had acknowledged: their disks are older copies.
+    /// The followers that have lost acknowledged entries, because their disks are older copies.
+    /// Empty unless the node is the leader.
     pub forgetful: Vec<ProcessId>,
     /// Whether the node's disk is nearly full. A leader then accepts no writes except deletes.
     pub is_disk_low: bool,
@@ -139,6 +144,7 @@ pub enum Role {
     Candidate,
     /// The leader.
     Leader,
-    /// It leads in its term, but no quorum has responded for an election timeout: another node may lead already, in a later term.
+    /// A leader that has not heard from a quorum for an election timeout. Another node may already
+    /// lead a later term.
     LeaderWithoutQuorum,
 }

@@ -1,6 +1,7 @@
-//! Keys and values that are put, packed: what is decoded one after the other shares its memory.
+//! Decodes short keys and values into shared blocks of memory.
 //!
-//! A log holds many short pieces, which come together and are dropped together. So they are not allocated one by one.
+//! A log holds many short byte strings that arrive together and are dropped together, so one
+//! allocation can serve many of them.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -11,17 +12,17 @@ use serde::de::{SeqAccess, Visitor};
 
 use crate::environment::Tunable;
 
-/// Bytes that are allocated at once. A piece keeps all of them in memory, and so whatever was decoded beside it.
+/// The size of a block. One live byte string keeps its whole block in memory.
 const BLOCK_BYTES: Tunable = Tunable::new("bytes in a packed block", 128, 1 << 16);
 
 thread_local! {
-    /// The free rest of the block that this thread packs bytes into.
+    /// The unused part of this thread's current block.
     static BLOCK: RefCell<BytesMut> = RefCell::default();
 }
 
-/// A copy, which shares a block with others if it is short.
+/// Copies bytes into a shared block if they are short, and into their own allocation otherwise.
 fn pack(bytes: &[u8]) -> Bytes {
-    // At most this much is left over at the end of a block.
+    // This limit also bounds the space wasted at the end of a block.
     if bytes.len() > BLOCK_BYTES.get() / 16 {
         return Bytes::copy_from_slice(bytes);
     }
@@ -34,7 +35,6 @@ fn pack(bytes: &[u8]) -> Bytes {
     })
 }
 
-/// Decodes a piece.
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes, D::Error> {
     deserializer.deserialize_bytes(Piece)
 }
@@ -52,7 +52,7 @@ impl<'de> Visitor<'de> for Piece {
         Ok(pack(bytes))
     }
 
-    /// Of encodings that know lists only.
+    /// For formats that represent bytes as a sequence, such as JSON.
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Bytes, A::Error> {
         let mut bytes = Vec::new();
         while let Some(byte) = list.next_element()? {

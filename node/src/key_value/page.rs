@@ -1,7 +1,8 @@
-//! Pages: the pairs of a map, in order, a few of them together.
+//! Copy-on-write pages, each of which holds a sorted run of the map's pairs.
 //!
-//! A snapshot shares its pages with the map that it was taken of. So it is taken and restored without a look at each pair. The map copies a shared
-//! page before it changes it, and the copy still shares the pairs. So a snapshot costs little more memory than the pairs that were overwritten since.
+//! A snapshot shares its pages with the map, so taking or restoring one does not visit each pair.
+//! The map copies a shared page before changing it, and the copy still shares the pairs. A snapshot
+//! therefore costs little more memory than the pairs overwritten since it was taken.
 
 use std::fmt::{self, Debug};
 use std::hash::BuildHasher;
@@ -18,11 +19,11 @@ use twox_hash::XxHash3_64;
 use super::packed;
 use crate::environment::{Tunable, drop_in_background};
 
-/// Bytes of keys and values in a page, before it is split. A single pair may have more.
+/// The total size of keys and values above which a page is split, unless it has only one pair.
 const BYTES_MAX: Tunable = Tunable::new("bytes in a page of the map", 32, 1 << 15);
-/// Pairs in a page, before it is split.
+/// The number of pairs above which a page is split.
 const PAIRS_MAX: Tunable = Tunable::new("pairs in a page of the map", 4, 1 << 7);
-/// More pages than this are freed in the background.
+/// A collection with more pages than this is freed in the background.
 pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
 /// A key and its value in one allocation: the hash of both, the length of the key, the key, the value.
@@ -41,7 +42,7 @@ impl Pair {
         Self(bytes)
     }
 
-    /// Overwrites the pair: in place, if no snapshot has it and the length stays.
+    /// Overwrites the pair. Reuses the allocation if it is not shared and has the right length.
     fn set(&mut self, key: &[u8], value: &[u8]) {
         let fits = self.bytes() == key.len() + value.len();
         match Arc::get_mut(&mut self.0) {
@@ -61,7 +62,7 @@ impl Pair {
         (&self.0[..]).get_u64_le()
     }
 
-    /// Bytes of the key and the value.
+    /// The combined size of the key and the value.
     fn bytes(&self) -> usize {
         self.0.len() - Self::KEY
     }
@@ -76,19 +77,20 @@ impl Pair {
     }
 }
 
-/// The hash of a pair. It is the same in every version, for nodes compare their maps by it.
+/// The hash of a pair. It must be stable across releases, because replicas are compared by it.
 fn pair_hash(key: &[u8], value: &[u8]) -> u64 {
     let value = XxHash3_64::oneshot(value);
     XxHash3_64::oneshot_with_seed(value, key)
 }
 
-/// Pairs in the order of their keys, of which no two are equal.
+/// Pairs with distinct keys, in ascending order.
 #[derive(Clone, Default)]
 pub(super) struct Page {
     pairs: Vec<Pair>,
-    /// A part of the hash of each key. A search compares these first, because they are close to each other in memory.
+    /// 16 bits of each key's hash. A search scans these first, because they are contiguous in
+    /// memory.
     tags: Vec<u16>,
-    /// Bytes of all keys and values.
+    /// The total size of the keys and values.
     bytes: usize,
     /// The sum of the hashes of all pairs: the order in which they were written does not matter.
     hash: u64,
@@ -99,7 +101,6 @@ fn tag(key: &[u8]) -> u16 {
 }
 
 impl Page {
-    /// The number of pairs.
     pub(super) fn len(&self) -> usize {
         self.pairs.len()
     }
@@ -108,7 +109,7 @@ impl Page {
         self.pairs.is_empty()
     }
 
-    /// Bytes of all keys and values.
+    /// The total size of the keys and values.
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
@@ -134,7 +135,7 @@ impl Page {
         self.pairs.last().map(Pair::key)
     }
 
-    /// The number of keys before this one.
+    /// The number of keys that are less than `key`.
     pub(super) fn rank(&self, key: &[u8]) -> usize {
         self.pairs.partition_point(|pair| pair.key() < key)
     }
@@ -146,14 +147,15 @@ impl Page {
         place.map(|(place, _)| place)
     }
 
-    /// The value of a key. It is not copied: many reads of a long value would hold up the node.
+    /// The value of a key. It is shared, because copying a long value for each read would stall the
+    /// node.
     pub(super) fn get(&self, key: &[u8]) -> Option<Bytes> {
         let mut value = Bytes::from_owner(Arc::clone(&self.pairs[self.find(key)?].0));
         value.advance(Pair::KEY + key.len());
         Some(value)
     }
 
-    /// Gives a key a value. Returns whether the key is new.
+    /// Sets the value of a key. Returns whether the key is new.
     pub(super) fn put(&mut self, key: &[u8], value: &[u8]) -> bool {
         let Some(place) = self.find(key) else {
             self.insert(self.rank(key), Pair::new(key, value));
@@ -165,7 +167,6 @@ impl Page {
         false
     }
 
-    /// Removes a key, if it is there.
     pub(super) fn delete(&mut self, key: &[u8]) {
         if let Some(place) = self.find(key) {
             self.subtract_from_sums(place);
@@ -235,12 +236,13 @@ impl Debug for Page {
     }
 }
 
-/// The pages of a part of a map, in order. As data they are their pairs: where pages begin does not matter.
+/// Consecutive pages of a map. Comparison, hashing and encoding depend only on the pairs, not on
+/// the page boundaries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pages(pub(super) Vec<Arc<Page>>);
 
 impl Pages {
-    /// Bytes of all keys and values.
+    /// The total size of the keys and values.
     pub(super) fn bytes(&self) -> usize {
         self.0.iter().map(|page| page.bytes()).sum()
     }
@@ -265,7 +267,7 @@ impl Drop for Pages {
 impl PartialEq for Pages {
     fn eq(&self, other: &Self) -> bool {
         let is_same = |(page, other): (&Arc<Page>, &Arc<Page>)| Arc::ptr_eq(page, other);
-        // Mostly they are the same pages, or other pairs from the first on.
+        // This is usually fast: either the pages are shared, or the first pairs already differ.
         (self.0.len() == other.0.len() && self.0.iter().zip(&other.0).all(is_same))
             || self.pairs().eq(other.pairs())
     }
@@ -335,7 +337,7 @@ impl<'de> Visitor<'de> for Pairs {
             if last.is_some_and(|last| last >= key) {
                 return Err(A::Error::custom("the keys are not in ascending order"));
             }
-            // With some room for more.
+            // Fill pages only halfway, to leave space for inserts.
             if page.len() >= PAIRS_MAX.get() / 2 || page.bytes() >= BYTES_MAX.get() / 2 {
                 pages.push(std::mem::take(&mut page));
             }

@@ -14,7 +14,8 @@ use crate::environment::Tunable;
 use crate::environment::drop_in_background;
 use quorate::raft::StateMachine;
 
-/// Bytes of pairs in a part of a snapshot, and in an answer to a range: at least one pair, and no more than reaches this.
+/// The size at which a snapshot chunk or a range reply ends, in bytes. The last page or pair may
+/// exceed it.
 const CHUNK_BYTES: Tunable = Tunable::new("bytes in a chunk", 64, 1 << 20);
 
 /// A part of a map: some of its pairs, in order.
@@ -25,7 +26,7 @@ pub struct Chunk {
 }
 
 impl Chunk {
-    /// A chunk with one pair, in a snapshot of these pairs.
+    /// A chunk with one extra pair, for a snapshot of `beside`.
     pub(super) fn of_pair(beside: &Pairs, key: &[u8], value: &[u8]) -> Self {
         let mut page = Page::default();
         page.put(key, value);
@@ -38,7 +39,8 @@ impl Chunk {
     }
 }
 
-/// Pages by the first key that belongs into each. The first page begins with the empty key, so that every key belongs into one.
+/// A sorted map, stored as pages that are indexed by their lower bounds. The first bound is the
+/// empty key, so every key belongs to a page.
 #[derive(Clone, Debug, Default)]
 pub struct Pairs {
     pages: BTreeMap<First, Arc<Page>>,
@@ -46,14 +48,15 @@ pub struct Pairs {
     pub(super) count: usize,
     /// The sum of the hashes of all pairs.
     pub(super) pairs_hash: u64,
-    /// Bytes of all commands that were applied.
+    /// The total size of all commands ever applied, in bytes.
     pub(super) written: u64,
 }
 
-/// The first key of a page. Mostly the prefix decides a comparison, without a look elsewhere in memory.
+/// The lower bound of a page. The inline prefix decides most comparisons without following a
+/// pointer.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 struct First {
-    /// The key's first bytes, and zeros if it is shorter.
+    /// The key's first 16 bytes, padded with zeros.
     prefix: u128,
     key: SmallVec<[u8; 24]>,
 }
@@ -70,7 +73,8 @@ impl From<&[u8]> for First {
     }
 }
 
-/// A follower that installs a snapshot drops its map in a step.
+/// Frees a large map in the background, because a follower that installs a snapshot drops its map
+/// on the event loop.
 impl Drop for Pairs {
     fn drop(&mut self) {
         if self.pages.len() > FREED_AT_ONCE_MAX {
@@ -101,13 +105,13 @@ impl Pairs {
         self.pages.values().map(|page| page.bytes() as u64).sum()
     }
 
-    /// The page into which a key belongs.
+    /// The page whose range contains the key.
     fn page(&self, key: &[u8]) -> Option<&Page> {
         let mut pages = self.pages.range(..=First::from(key));
         pages.next_back().map(|(_, page)| &**page)
     }
 
-    /// The same page, to be changed. It is copied if a snapshot has it, too.
+    /// The page whose range contains the key. It is copied first if a snapshot shares it.
     fn page_mut(&mut self, key: &[u8]) -> &mut Page {
         if self.pages.is_empty() {
             self.pages.insert(First::from(&[][..]), Arc::default());
@@ -117,7 +121,6 @@ impl Pairs {
         Arc::make_mut(page)
     }
 
-    /// Gives a key a value.
     fn put(&mut self, key: &[u8], value: &[u8]) {
         let page = self.page_mut(key);
         let before = page.hash();
@@ -132,7 +135,7 @@ impl Pairs {
         self.pairs_hash = self.pairs_hash.wrapping_add(added);
     }
 
-    /// Takes a key out. Returns whether it was there.
+    /// Deletes a key. Returns whether it existed.
     fn delete(&mut self, key: &[u8]) -> bool {
         let is_there = self.get(key).is_some();
         if is_there {

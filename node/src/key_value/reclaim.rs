@@ -12,7 +12,7 @@ use super::{Map, Replica};
 use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
-/// For each multiple of this much live data, in bytes, decisions are a further second apart.
+/// The minimum interval between decisions grows by one second for this many bytes of live data.
 const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
 /// The smallest gain, in bytes, that is worth a snapshot on a nearly full disk.
 const GAIN_MIN: Tunable = Tunable::new("gain of an early snapshot", 1 << 16, 1 << 20);
@@ -52,13 +52,14 @@ impl Reclaim {
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
         self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
-        // Relative to the last attempt, so that overhead which cannot be freed causes no loop.
+        // The gain is relative to the last attempt, so that fixed overhead does not trigger endless
+        // attempts.
         let grown = disk.occupied().saturating_sub(self.smallest_file);
         let gain = (grown + self.live_then).saturating_sub(live);
         let gain_min = GAIN_MIN.get() as u64;
         let is_worthwhile = match disk.is_low() {
             true => gain > live / 8 + gain_min,
-            // Not by the file's size, which includes the preallocated space.
+            // Use the snapshot's size, because the file's size includes preallocated space.
             false => self.largest_snapshot > log_bytes_max.max(gain_min).saturating_add(2 * live),
         };
         if is_worthwhile {

@@ -21,8 +21,8 @@ pub struct Survivor {
     pub node: ProcessId,
     /// The protocol's name in the store: [`PROTOCOL`] or [`MULTI_PAXOS`].
     pub protocol: &'static str,
-    /// The last entry of the log. Of several survivors of Raft, the one with the highest is the most up
-    /// to date. With Multi-Paxos, the term is the highest ballot of any vote.
+    /// The position of the log's last entry. With Raft, the survivor with the highest position is
+    /// the most up to date. With Multi-Paxos, the term is the highest ballot of any vote.
     pub last: Position,
     /// The index up to which the node had recorded its log as committed.
     pub committed: Index,
@@ -96,7 +96,7 @@ fn open(directory: &Path) -> Result<(Store, Identity), Error> {
         node: u64::MAX,
         protocol: PROTOCOL.to_owned(),
     };
-    // A store names its owner when it refuses another.
+    // Opening with a wrong identity fails with an error that contains the right one.
     if let Err(Error::Foreign { found, .. }) = Store::open_read_only(directory, &identity) {
         (identity.cluster, identity.node) = (found.cluster, found.node);
         if found.protocol == MULTI_PAXOS {

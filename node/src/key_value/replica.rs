@@ -14,7 +14,8 @@ use super::{Command, Map, migration, wire};
 use crate::storage::{self, Version1Log};
 use crate::transport::Wire;
 
-/// A server's state as the service reads it. A term is also a ballot, and an index is also a slot.
+/// The service's view of a server's state. With Multi-Paxos, terms are ballots and indexes are
+/// slots.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Replica<'a> {
@@ -28,7 +29,7 @@ pub struct Replica<'a> {
     pub(super) is_current: bool,
     pub(super) applied: &'a Applied<Map>,
     pub(super) snapshot: Option<&'a Snapshot<Map>>,
-    /// The snapshot that does not replace the log yet.
+    /// A snapshot that has been taken, but has not replaced the log yet.
     pub(super) taken: Option<&'a Snapshot<Map>>,
 }
 
@@ -42,7 +43,7 @@ pub(super) struct Leadership<'a> {
 }
 
 impl Leadership<'_> {
-    /// The one of these followers that has acknowledged most, and up to which index.
+    /// The follower with the highest match index among `followers`, and that index.
     pub(super) fn most_advanced(&self, followers: ProcessSet) -> Option<(ProcessId, Index)> {
         let matched = |node| Some((node, self.progress.get(node)?.matched));
         followers
@@ -80,7 +81,7 @@ pub trait ReplicatedLog {
     /// The state of the server `me`.
     fn replica(&self, me: ProcessId) -> Replica<'_>;
 
-    /// The size of the entries behind `after`, up to the commit index, in bytes.
+    /// The size of the committed entries after the index `after`, in bytes.
     fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize;
 
     /// The number of entries that the current leader has yet to commit.
@@ -93,7 +94,7 @@ pub trait ReplicatedLog {
     /// A value that keeps the log's entries in memory until it is dropped.
     fn share_log(&self) -> Box<dyn Any + Send>;
 
-    /// The record of the snapshot that was taken, and the contents of the disk behind it.
+    /// The record of the pending snapshot, and the durable state after that record.
     fn compaction(&self) -> Option<(RecordOf<Self>, Self::Durable)>;
 
     /// Whether a follower's response to its leader shows that it has lost acknowledged entries. `None`
@@ -113,8 +114,8 @@ pub trait ReplicatedLog {
         Wire::default()
     }
 
-    /// The keep-alive that stands for a leader's entries, heartbeat or chunk, and whether the message
-    /// has values to store. `None` for any other message.
+    /// For a leader's entries, heartbeat or snapshot chunk, returns the equivalent keep-alive and
+    /// whether the message carries values to store. Returns `None` for other messages.
     fn replication(_message: &Self::Message) -> Option<(Self::Message, bool)> {
         None
     }

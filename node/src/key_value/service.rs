@@ -24,7 +24,7 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 use quorate::replicated_log::{self as log, Output, Request, Term, Timer};
 use quorate::timing::LogTimeouts;
 
-/// The service of a node.
+/// A node's key-value service.
 #[derive(Debug)]
 pub struct KeyValue {
     me: ProcessId,
@@ -43,7 +43,7 @@ pub struct KeyValue {
 }
 
 impl KeyValue {
-    /// Nobody has asked anything yet.
+    /// Creates a service with no pending requests.
     pub fn new(me: ProcessId, settings: KeyValueSettings) -> Self {
         Self {
             me,
@@ -61,8 +61,8 @@ impl KeyValue {
         }
     }
 
-    /// The same; while this disk is nearly full, the node stores no further values. As a leader, it
-    /// hands over or accepts only deletes. As a follower, it falls behind.
+    /// Stops storing values while this disk is nearly full. A leader then transfers leadership or
+    /// accepts only deletes, and a follower falls behind.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.space.disk = disk;
@@ -102,7 +102,7 @@ impl KeyValue {
                 (self.waiting).execute(origin, command, state.last, waiting);
             }
             Operation::Read(query) => self.waiting.read(query, waiting),
-            // The backup has all writes that were acknowledged before.
+            // A linearizable read ensures that the backup includes all acknowledged writes.
             Operation::BeginBackup { backup } => {
                 self.waiting.confirm(Purpose::Backup(backup), waiting)
             }
@@ -114,12 +114,13 @@ impl KeyValue {
                 waiting.answer(Ok(Answer::Status(status)));
             }
             Operation::TransferLeadership { to } => match state.leader {
-                // The server's own refusal may wait for a sync. Meanwhile `turned` would take the
-                // unchanged leader for the result of a transfer.
+                // Refuse here, because the server's own refusal may wait for a sync. Meanwhile,
+                // `turned` would mistake the unchanged leader for the result of a transfer.
                 leader if leader != Some(self.me) => {
                     waiting.answer(Err(Refusal::NotLeader { leader }));
                 }
-                // A deposed leader may not know yet that it is.
+                // Confirm with a quorum, because this leader may have been deposed without knowing
+                // it.
                 leader if leader == to => self.waiting.confirm(Purpose::Leadership, waiting),
                 _ => self.transfers.request(to, state.epoch, waiting),
             },
@@ -179,7 +180,8 @@ impl KeyValue {
         let (leads, leader) = (state.leadership.as_ref().map(|_| state.epoch), state.leader);
         if leads != self.leads {
             if self.leads.is_some() {
-                // The next leader may commit the pending commands, but does not tell this node.
+                // The next leader may still commit the pending commands, so their outcome is
+                // unknown.
                 self.waiting.refuse_all(&Refusal::Deposed { leader });
             }
             if let Some(term) = leads {
@@ -258,7 +260,7 @@ fn fits(operation: &Operation) -> bool {
             }
         },
         Operation::Read(Query::Get { key }) => key.len() <= KEY_MAX,
-        // The first key behind the longest one has one more byte.
+        // The immediate successor of the longest key is one byte longer.
         Operation::Read(Query::Range { from, to, .. }) => {
             to.iter().chain([from]).all(|key| key.len() <= KEY_MAX + 1)
         }

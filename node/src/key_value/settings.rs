@@ -5,16 +5,16 @@ use std::time::Duration;
 use quorate::raft::Extensions;
 use quorate::timing::LogTimeouts;
 
-/// How a node times, and when it compacts.
+/// Timeouts and the snapshot threshold.
 #[derive(Clone, Debug)]
 pub struct KeyValueSettings {
-    /// How often a leader says that it leads.
+    /// The interval between a leader's heartbeats.
     pub heartbeat: Duration,
-    /// How long a follower waits at least until it campaigns, and at most half as long again, by chance. A new leader needs a majority that
-    /// has waited.
+    /// The minimum election timeout. Each timeout is random, up to 1.5 times this value. A new
+    /// leader needs a majority that has not heard from the old one for this long.
     pub election: Duration,
-    /// Bytes of committed entries after which a snapshot takes their place; or, by chance, up to half as many more: while a
-    /// node takes one, others serve.
+    /// The size of committed entries that triggers a snapshot, in bytes. Each threshold is random,
+    /// up to 1.5 times this value, so that nodes seldom take snapshots at the same time.
     pub snapshot_bytes: u64,
 }
 
@@ -30,7 +30,8 @@ impl Default for KeyValueSettings {
 }
 
 impl KeyValueSettings {
-    /// The extensions of Raft that keep a leader in office as long as a quorum hears it, and no longer.
+    /// All of Raft's [`Extensions`], configured for these timeouts. With them, a leader stays in
+    /// office only as long as it reaches a quorum.
     pub fn extensions(&self) -> Extensions {
         Extensions::all(LogTimeouts::from(self).heartbeats())
     }

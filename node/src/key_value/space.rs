@@ -1,8 +1,8 @@
-//! What a node does while its own disk or those of its peers are nearly full.
+//! The service's policy for nearly full disks.
 //!
-//! A follower stores no further values, and falls behind. If the others are no quorum without it, the
-//! leader refuses new values instead, and the follower stores those that are already in the log.
-//! Otherwise no delete behind them could commit, and deletes are the way to get space back.
+//! A follower with a nearly full disk stops storing values, and falls behind. If the quorum needs
+//! that follower, the leader refuses new values instead, and the follower stores those already in
+//! the log. Otherwise no later delete could commit, and clients could not free any space.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +14,8 @@ use crate::environment::{Levels, now};
 use crate::storage::DiskSpace;
 use crate::transport::{Neighbours, Report, Reports};
 
-/// The least time between two attempts to hand over. The leader refuses writes during each.
+/// The minimum time between two attempts to transfer leadership. The leader refuses writes during
+/// each attempt.
 const HAND_OVER_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
@@ -26,7 +27,7 @@ pub(super) struct Space {
     /// The report that the peers were last sent.
     announced: Report,
     silence: Silence,
-    /// Whether the node has refused values of its leader, and still does.
+    /// Whether the node is currently refusing its leader's values.
     is_behind: bool,
     next_hand_over: Instant,
 }
@@ -37,7 +38,7 @@ struct Silence {
     period: Duration,
     /// The peers that have sent a message in the current period, and the period's end.
     heard: (ProcessSet, Instant),
-    /// The voters that have sent none since the last period began.
+    /// The voters that have sent no message since the previous period began.
     silent: ProcessSet,
 }
 
@@ -87,7 +88,7 @@ impl Space {
         if !self.disk.is_low() {
             return self.announced.needs_all.then_some(Refusal::DiskNearlyFull);
         }
-        // The client retries if the next leader is about to take the value.
+        // `Full` makes the client retry, which helps if the next leader can store the value.
         let hands_over = leader.transfer.is_some() || self.successor(state).is_some();
         Some(
             match hands_over && self.has_quorum(self.neighbours.reports()) {
@@ -97,7 +98,8 @@ impl Space {
         )
     }
 
-    /// A follower with space that has the committed log, if it is time to hand over.
+    /// If a leadership transfer is due, returns a follower that has free space and all committed
+    /// entries.
     fn successor(&self, state: &Replica<'_>) -> Option<ProcessId> {
         let leader = state.leadership.as_ref().filter(|_| self.disk.is_low())?;
         let reports = self.neighbours.reports();
@@ -105,7 +107,8 @@ impl Space {
         (matched >= state.commit && now() >= self.next_hand_over).then_some(best)
     }
 
-    /// Informs the peers of a change. Returns the node to which this leader should hand over now.
+    /// Sends the peers any change of this node's report. Returns the target of a leadership
+    /// transfer, if one is due.
     pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
@@ -141,8 +144,9 @@ impl Space {
         !self.is_behind && !self.disk.is_low()
     }
 
-    /// Whether the node lets a message of its leader pass. Once it has refused a value, it takes no
-    /// heartbeat either, because the leader would notice the gap and send the value again.
+    /// Whether the node accepts a message from its leader. After refusing a value, it refuses
+    /// heartbeats too, because its response would reveal the gap and make the leader resend the
+    /// value.
     pub(super) fn admits(&mut self, has_values: bool) -> bool {
         let reports = self.neighbours.reports();
         let is_spare =

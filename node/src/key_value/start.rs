@@ -28,7 +28,7 @@ pub struct Startup<'a> {
     nodes: &'a [Address],
     me: ProcessId,
     directory: &'a Path,
-    /// The disks of the first nodes, if the cluster file names them.
+    /// The store incarnations of the initial nodes, if the cluster file lists them.
     pub disks: Disks,
     /// The contents of the roster file.
     pub roster: Option<&'a Roster>,
@@ -94,7 +94,8 @@ pub enum StartError {
 }
 
 impl<'a> Startup<'a> {
-    /// The start of the node `me`, in a cluster whose first nodes have these addresses.
+    /// Prepares the start of the node `me`. `nodes` has the addresses of the cluster's initial
+    /// nodes.
     pub fn new(cluster: &'a str, nodes: &'a [Address], me: ProcessId, directory: &'a Path) -> Self {
         Self {
             cluster,
@@ -110,7 +111,7 @@ impl<'a> Startup<'a> {
         }
     }
 
-    /// Checks that one of the first nodes may create its store.
+    /// Checks that one of the initial nodes may create its store.
     ///
     /// # Errors
     ///
@@ -234,7 +235,7 @@ impl<'a> Startup<'a> {
         while roster.disk(node).is_none() {
             roster = client.overview().await.map_err(StartError::Join)?.roster;
         }
-        // The start may still fail, and the next one must not need a leader.
+        // Save the roster now, so that the next start needs no leader even if this start fails.
         let mut batch = Batch::new();
         batch.keep_roster(node, &roster)?;
         store.write(batch)?;

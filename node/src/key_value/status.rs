@@ -9,8 +9,8 @@ use super::{KeyValueSettings, Replica, Role, Status};
 use crate::environment::Tunable;
 use crate::storage::DiskSpace;
 
-/// The number of rejections in a row after which a follower's disk is taken for an older copy. A single rejection may have come late, by a
-/// connection that has broken since.
+/// The number of consecutive rejections after which a follower's disk is reported as an older copy.
+/// A single rejection may be a delayed message from an earlier connection.
 const REJECTIONS: u32 = 3;
 
 /// The number of hashes that a node remembers: one for each advance of its commit index.

@@ -11,7 +11,7 @@ use crate::transport::Reports;
 /// The state of a node's departure: a leader transfers leadership before its node stops.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 enum Departure {
-    /// The node was not told to stop, or does not lead.
+    /// The node is not stopping, or is not the leader.
     #[default]
     None,
     /// The leadership transfer is under way.
@@ -24,7 +24,7 @@ enum Departure {
 pub(super) struct Transfers {
     /// The targets of the transfers that were not submitted yet.
     requested: Vec<Option<ProcessId>>,
-    /// Each client with the term in which it has asked.
+    /// The waiting clients, each with the term of its request.
     waiting: Vec<(Term, WaitingClient)>,
     departure: Departure,
 }
@@ -49,8 +49,9 @@ impl Transfers {
         !self.requested.is_empty()
     }
 
-    /// Names a target for each transfer that has none, if a peer runs a program that cannot take over.
-    /// Such a peer sends no report. A transfer to the leader `me` fails at once.
+    /// Chooses a target for each transfer that has none, if some peer runs an older release that
+    /// cannot take over. Such a peer is recognised by its missing disk report. If no peer
+    /// qualifies, the target is `me`, so the transfer fails at once.
     pub(super) fn avoid_older(&mut self, state: &Replica<'_>, me: ProcessId, reports: Reports) {
         let current = reports
             .connected
@@ -77,7 +78,7 @@ impl Transfers {
         self.waiting.drain(..).map(|(_, client)| client).collect()
     }
 
-    /// The node leads this term. A transfer of an earlier term has ended without another leader.
+    /// Called when this node becomes leader. Transfers from earlier terms have then failed.
     pub(super) fn on_election(&mut self, term: Term) {
         for (_, client) in self.waiting.extract_if(.., |(asked, _)| *asked < term) {
             client.answer(Err(Refusal::NotTransferred));

@@ -165,8 +165,9 @@ impl Waiting {
         self.replied = last;
     }
 
-    /// Forgets the commands that were committed without a reply, because their session had applied
-    /// a later one. Searches only when they are the majority. The log ends at `last`.
+    /// Forgets commands that were committed without a reply, because their session had already
+    /// applied a later command. To amortise the scan, it runs only when they are the majority of
+    /// waiting commands. `last` is the log's last index.
     pub(super) fn forget_past_commands(&mut self, last: Index) {
         if self.by_origin.len() as u64 > 2 * last.saturating_sub(self.replied) {
             self.by_origin.retain(|_, (_, index)| *index > self.replied);

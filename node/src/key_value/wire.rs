@@ -1,4 +1,4 @@
-//! The keep-alive of a message of which only the first bytes have arrived.
+//! Derives a keep-alive from the first bytes of a partly received message.
 //!
 //! Every message of both protocols begins with the number of its variant, and its term or ballot. A
 //! keep-alive needs no more, so an empty message of the same kind stands for the long one.

@@ -1,4 +1,5 @@
-//! The client's end: transfers are asked of the coordinator, balances of the shard that has the account.
+//! The ledger's client. It sends transfers to the coordinator, and balance queries to the account's
+//! shard.
 
 use std::time::Duration;
 
@@ -21,8 +22,9 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client of the cluster of this name, whose nodes run this protocol: the coordinator and the shards, in the order of
-    /// their numbers. It goes on asking for so long.
+    /// Creates a client of the named cluster and protocol. `nodes` has the coordinator and then the
+    /// shards, in the order of their ids. `patience` is the total timeout of each request,
+    /// including retries.
     pub fn new(
         cluster: &str,
         protocol: &str,
@@ -40,7 +42,7 @@ impl Client {
         self
     }
 
-    /// The nodes, by number.
+    /// The id and address of each node.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.calls.nodes()
     }
@@ -50,11 +52,13 @@ impl Client {
         shard_of(account, self.calls.count().saturating_sub(1))
     }
 
-    /// Makes all these changes, or none. A transfer that the coordinator may have begun is not repeated.
+    /// Applies all changes atomically. The client does not retry a transfer that the coordinator
+    /// may have begun.
     ///
     /// # Errors
     ///
-    /// If none is made, or nobody has said in time whether they are.
+    /// If the transfer is refused, aborts or times out. The [`CallError`] says whether it may have
+    /// taken effect.
     pub async fn transfer(&self, changes: Vec<Change>) -> Result<(), CallError> {
         self.run_transfer(changes).await
     }
@@ -90,11 +94,12 @@ impl Client {
         })
     }
 
-    /// How much there is on an account. While that is in doubt it is asked again.
+    /// Reads an account's balance. Retries while an undecided transaction locks the account.
     ///
     /// # Errors
     ///
-    /// If that is not known in time.
+    /// If the request is refused, or the shard stays unreachable or the account locked until the
+    /// timeout.
     pub async fn balance(&self, account: &str) -> Result<Amount, CallError> {
         self.read_balance(account).await
     }
@@ -127,11 +132,11 @@ impl Client {
         })
     }
 
-    /// How a node is, as it says itself.
+    /// Requests a node's own view of its status.
     ///
     /// # Errors
     ///
-    /// If it does not answer in time.
+    /// If the node does not respond in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
         let deadline = deadline_in(self.patience);
         match self.calls.inspect(node, Operation::Status, deadline).await {

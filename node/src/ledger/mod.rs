@@ -1,4 +1,4 @@
-//! What a node of a [`Ledger`](quorate::ledger::Ledger) offers to clients, and the client.
+//! The service and the client of a [`Ledger`](quorate::ledger::Ledger).
 
 mod client;
 mod service;

@@ -1,4 +1,4 @@
-//! What a node of a ledger offers to clients.
+//! The ledger's service and its client protocol.
 
 use std::fmt;
 use std::sync::Arc;
@@ -22,23 +22,25 @@ use quorate::protocol::{Protocol, RecordOf};
 use quorate::timing::{CommitTimeouts, Timeouts};
 use quorate::{three_phase_commit, two_phase_commit};
 
-/// Bytes of the longest name of an account.
+/// The maximum size of an account's name, in bytes.
 pub const ACCOUNT_MAX: usize = 1 << 10;
-/// So many changes there may be in one transfer.
+/// The maximum number of changes in one transfer.
 pub const CHANGES_MAX: usize = 1 << 10;
 
 /// A request of a client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
-    /// Coordinator: all these changes, or none. Answered by [`Answer::Finished`].
+    /// Requests the coordinator to apply these changes atomically. Answered by
+    /// [`Answer::Finished`].
     Transfer(#[serde(deserialize_with = "first_changes")] Vec<Change>),
-    /// Shard: the balance of an account. Answered by [`Answer::Balance`].
+    /// Requests an account's balance from its shard. Answered by [`Answer::Balance`].
     Balance(String),
     /// Requests the node's status. Answered by [`Answer::Status`].
     Status,
 }
 
-/// Decodes changes, and keeps only as many as show that they are too many: a change of 2 bytes on the wire has 32 in memory.
+/// Decodes a list of changes, but keeps at most `CHANGES_MAX + 1`, which suffices to refuse it.
+/// This bounds memory, because a change of 2 bytes on the wire takes 32 in memory.
 fn first_changes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Change>, D::Error> {
     struct Changes;
 
@@ -67,18 +69,18 @@ fn first_changes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Chang
 pub enum Answer {
     /// The outcome of a transfer.
     Finished {
-        /// All or nothing.
+        /// Whether the transfer committed or aborted.
         decision: Decision,
-        /// Why nothing, if that is known.
+        /// The reason for an abort, if it is known.
         obstacle: Option<Obstacle>,
     },
-    /// How much there is, or why that is not known.
+    /// The account's balance, or the reason why it is unavailable.
     Balance(Result<Amount, Obstacle>),
     /// The node's status.
     Status(Status),
-    /// A name, or a list, is too long. It is not done.
+    /// An account's name or the list of changes is too long. The request has no effect.
     TooLong,
-    /// Too much is under way. It is not done.
+    /// The node is overloaded. The request has no effect.
     Full,
     /// The coordinator's disk is nearly full. The transfer has no effect.
     DiskNearlyFull,
@@ -87,11 +89,13 @@ pub enum Answer {
 /// The status of a node.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Status {
-    /// A coordinator's transfers that are not finished, a shard's transactions that are not decided here.
+    /// The number of unfinished transfers at a coordinator, or of undecided transactions at a
+    /// shard.
     pub under_way: u64,
-    /// The transactions that the protocol of atomic commit remembers. Three-phase commit forgets only abandoned ones.
+    /// The number of transactions that the commit protocol remembers. Three-phase commit forgets
+    /// only abandoned ones.
     pub remembered: u64,
-    /// A shard's accounts.
+    /// The number of accounts at a shard.
     pub accounts: u64,
     /// The prepared transactions whose outcome the shard does not know, with their changes.
     pub in_doubt: Vec<(TransactionId, Vec<Change>)>,
@@ -99,15 +103,15 @@ pub struct Status {
     pub is_disk_low: bool,
 }
 
-/// The time-outs of a node.
+/// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct LedgerSettings {
-    /// For work, and for votes.
+    /// The timeout for the shards' work, and for their votes.
     pub deadline: Duration,
-    /// Until it says again, or asks again, what may have been lost.
+    /// The interval between retransmissions.
     pub resend: Duration,
-    /// Until it takes it that another has failed (three-phase commit only). Whoever is up and can be reached must always have
-    /// answered by then, or atomicity fails.
+    /// The failure detector's timeout, for three-phase commit only. Every running, reachable node
+    /// must respond within it, or atomicity can be violated.
     pub suspect: Duration,
 }
 
@@ -138,7 +142,7 @@ impl From<&LedgerSettings> for CommitTimeouts {
 
 /// A protocol whose timers have durations.
 pub trait Timed: AtomicCommit {
-    /// The name, in handshakes, of a ledger above this protocol.
+    /// The handshake name of a ledger that uses this protocol.
     const NAME: &'static str;
 
     /// How long a timer runs.
@@ -175,11 +179,11 @@ impl<R: three_phase_commit::Rules> Timed for three_phase_commit::ThreePhaseCommi
     }
 }
 
-/// The service of a node.
+/// A node's ledger service.
 #[derive(Debug)]
 pub struct Accounts {
     settings: LedgerSettings,
-    /// Each gets its ticket when it starts.
+    /// Each request gets its ticket when it starts.
     pending: PendingRequests<Request>,
     shards: u16,
     /// The number of transactions in doubt, as a metric.
@@ -189,7 +193,7 @@ pub struct Accounts {
 }
 
 impl Accounts {
-    /// Nobody has asked anything yet.
+    /// Creates a service with no pending requests.
     pub fn new(settings: LedgerSettings) -> Self {
         Self {
             settings,
@@ -200,7 +204,7 @@ impl Accounts {
         }
     }
 
-    /// The same, but it refuses transfers while this disk is nearly full.
+    /// Refuses transfers while this disk is nearly full.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
@@ -216,7 +220,8 @@ impl Accounts {
         )
     }
 
-    /// The set of shards that a transfer needs, so that a shard that is down delays no others.
+    /// The lane of an operation: a bit set of the shards that it needs. A failed shard therefore
+    /// delays only its own transfers.
     fn lane(&self, operation: &Operation) -> u64 {
         let Operation::Transfer(changes) = operation else {
             return 0;
@@ -309,7 +314,7 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
     }
 
     fn submit(&mut self, _: &State<P::State>) -> Vec<Request> {
-        // Random, so that no ticket is that of a request before a crash.
+        // Tickets are random, so that they differ from those used before a crash.
         let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
         let with_ticket = |(ticket, request)| match request {
             Request::Balance { account, .. } => Request::Balance { ticket, account },

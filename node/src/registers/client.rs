@@ -1,4 +1,4 @@
-//! The client's end: any node will do, and asking again does no harm.
+//! The client of write-once registers. Any node can serve a request, and retries are safe.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -16,7 +16,7 @@ use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 
-/// How long one node is given to answer at first, before another is asked.
+/// The initial timeout of one attempt, after which the client tries another node.
 const TURN: Duration = Duration::from_secs(2);
 
 /// A client of registers.
@@ -29,7 +29,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client of the cluster of this name and these nodes, in the order of their numbers. It goes on asking for so long.
+    /// Creates a client of the named cluster. `nodes` are in the order of their ids. `patience` is
+    /// the total timeout of each request, including retries.
     ///
     /// # Panics
     ///
@@ -56,16 +57,16 @@ impl Client {
         self
     }
 
-    /// The nodes, by number.
+    /// The id and address of each node.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.calls.nodes()
     }
 
-    /// Writes a register, unless something is written there. Returns what it holds for good.
+    /// Proposes a value for a register. Returns the chosen value, which may be another client's.
     ///
     /// # Errors
     ///
-    /// If nobody says so in time.
+    /// If the request is refused, or no node responds in time.
     pub async fn write(&self, name: Name, value: Bytes) -> Result<Bytes, CallError> {
         match self.ask(&Operation::Write { name, value }).await? {
             Answer::Holds(Some(value)) => Ok(value),
@@ -77,21 +78,21 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// If nobody says so in time.
+    /// If the request is refused, or no node responds in time.
     pub async fn read(&self, name: Name) -> Result<Option<Bytes>, CallError> {
         match self.ask(&Operation::Read(name)).await {
             Ok(Answer::Holds(value)) => Ok(value),
             Ok(other) => Err(unexpected(&other)),
-            // To read changes nothing that clients see.
+            // A failed read has no effect that clients can observe.
             Err(error) => Err(CallError::not_done(error.why())),
         }
     }
 
-    /// How a node is, as it says itself.
+    /// Requests a node's own view of its status.
     ///
     /// # Errors
     ///
-    /// If it does not answer in time.
+    /// If the node does not respond in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
         let deadline = deadline_in(self.patience);
         match self.calls.inspect(node, Operation::Status, deadline).await {
@@ -101,7 +102,7 @@ impl Client {
         }
     }
 
-    /// Asks one node after the other: what is asked twice is done once, for a register is written once.
+    /// Tries the nodes in turn. Requests are idempotent, because a register is written only once.
     fn ask<'a>(&'a self, operation: &'a Operation) -> Compiled<'a, Result<Answer, CallError>> {
         Box::pin(async move {
             let deadline = deadline_in(self.patience);
@@ -114,7 +115,7 @@ impl Client {
                 let ask = |wait| self.calls.attempt(node, operation, wait);
                 let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
                     Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
-                    // Another node may have room.
+                    // Another node may have free space.
                     Ok(Answer::DiskNearlyFull) => {
                         full_disks.insert(node);
                         (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)

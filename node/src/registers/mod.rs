@@ -1,4 +1,4 @@
-//! What a node of [`Registers`](quorate::registers::Registers) offers to clients, and the client.
+//! The service and the client of write-once [`Registers`](quorate::registers::Registers).
 
 mod client;
 mod resend;

@@ -1,4 +1,4 @@
-//! The resend timeout, which follows the time that decrees take.
+//! A retransmission timeout that adapts to the measured duration of decrees.
 //!
 //! Every node proposes, so one node's window cannot bound the load on its peers. A fixed timeout
 //! would then resend messages that are merely queued, and lengthen the queues.
@@ -33,8 +33,9 @@ impl ResendTimeout {
         }
     }
 
-    /// Stretches the duration of a timer that is set now for this register. Large values take longer,
-    /// so it also grows by itself for each MiB of pending requests.
+    /// The duration of a resend timer for this register: three times the latest measurement, up to
+    /// a limit. Large values take longer, so the minimum `least` is added again for each MiB of
+    /// pending requests.
     pub(super) fn stretch(
         &mut self,
         name: &Name,

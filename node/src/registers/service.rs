@@ -1,4 +1,4 @@
-//! What a node of registers offers to clients.
+//! The service of write-once registers, and its client protocol.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,22 +23,22 @@ use quorate::timing::{PaxosTimeouts, Timeouts};
 /// The name of the protocol in the handshakes of nodes and clients.
 pub const PROTOCOL: &str = "paxos registers";
 
-/// Bytes of the longest name of a register.
+/// The maximum size of a register's name, in bytes.
 pub const NAME_MAX: usize = 1 << 10;
-/// Bytes of the longest value.
+/// The maximum size of a value, in bytes.
 pub const VALUE_MAX: usize = 1 << 20;
 
 /// A request of a client, to any node.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
-    /// Write a register, unless something is written there. Answered by [`Answer::Holds`].
+    /// Writes a register, unless it already has a value. Answered by [`Answer::Holds`].
     Write {
         /// The name of the register.
         name: Name,
         /// The value.
         value: Bytes,
     },
-    /// Read a register. Answered by [`Answer::Holds`].
+    /// Reads a register. Answered by [`Answer::Holds`].
     Read(Name),
     /// Requests the node's status. Answered by [`Answer::Status`].
     Status,
@@ -51,9 +51,9 @@ pub enum Answer {
     Holds(Option<Bytes>),
     /// The node's status.
     Status(Status),
-    /// A name or a value is too long. It is not done.
+    /// A name or a value is too long. The request has no effect.
     TooLong,
-    /// Too much is under way. It is not done.
+    /// The node is overloaded. The request has no effect.
     Full,
     /// The node's disk is nearly full. The write has no effect.
     DiskNearlyFull,
@@ -62,24 +62,23 @@ pub enum Answer {
 /// The status of a node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Status {
-    /// Registers of which it knows what they hold.
+    /// The number of registers whose chosen value the node knows.
     pub chosen: u64,
-    /// Registers of which it knows something, but not that.
+    /// The number of registers for which the node has state, but knows no chosen value.
     pub open: u64,
-    /// Requests that it has not answered.
+    /// The number of pending requests.
     pub waiting: u64,
     /// Whether the node's disk is nearly full. Then it accepts no writes.
     pub is_disk_low: bool,
 }
 
-/// The time-outs of a node.
+/// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct RegisterSettings {
-    /// Until a proposer that was rejected tries again: at least so long, and at most twice. Both double
-    /// with each further round.
+    /// The minimum back-off of a rejected proposer. Each back-off is random, up to twice the
+    /// minimum, and the range doubles with each further round.
     pub campaign: Duration,
-    /// Until it says again, or asks again, what may have been lost. Up to ten times as long while
-    /// decrees are slow.
+    /// The interval between retransmissions. It grows up to tenfold while decrees are slow.
     pub resend: Duration,
 }
 
@@ -100,7 +99,7 @@ impl From<RegisterSettings> for PaxosTimeouts {
     }
 }
 
-/// The service of a node.
+/// A node's service for write-once registers.
 #[derive(Debug)]
 pub struct Service {
     timeouts: PaxosTimeouts,
@@ -111,7 +110,7 @@ pub struct Service {
 }
 
 impl Service {
-    /// Nobody has asked anything yet.
+    /// Creates a service with no pending requests.
     pub fn new(settings: RegisterSettings) -> Self {
         Self {
             resend: ResendTimeout::new(settings.resend),
@@ -121,7 +120,7 @@ impl Service {
         }
     }
 
-    /// The same, but it refuses writes while this disk is nearly full.
+    /// Refuses writes while this disk is nearly full.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
@@ -141,7 +140,8 @@ impl Service {
     }
 }
 
-/// The node answers alone for a chosen register. Otherwise a read needs one round, and a write two.
+/// The lane of an operation is the number of round trips that it needs: none for a chosen register,
+/// otherwise one for a read and two for a write.
 fn lane(state: &State<Name, Bytes>, operation: &Operation) -> u64 {
     let is_chosen = |name: &Name| matches!(state.get(name), Some(Register::Chosen(_)));
     match operation {
@@ -197,7 +197,7 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
     }
 
     fn submit(&mut self, _: &State<Name, Bytes>) -> Vec<Request<Name, Bytes>> {
-        // Random, so that no ticket is that of a request before a crash.
+        // Tickets are random, so that they differ from those used before a crash.
         let started = self.pending.start(|| fastrand::u64(..), &Answer::Full);
         let request = |(ticket, (key, operation))| Request {
             ticket,

@@ -1,4 +1,4 @@
-//! The client's end: it stays at one node.
+//! The client of replicated objects.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
 use quorate::replication::{self, Response};
 
-/// A client of replicated objects, at one node.
+/// A sticky client of replicated objects: it sends all reads and writes to one node.
 #[derive_where(Debug)]
 pub struct Client<O: Objects> {
     calls: Calls<Answer<O::Value>>,
@@ -22,8 +22,9 @@ pub struct Client<O: Objects> {
 }
 
 impl<O: Objects> Client<O> {
-    /// A client of the cluster of this name, whose nodes run the protocol of this name, in the order of their numbers. It stays at
-    /// `node`, and waits for an answer for as long as its patience lasts.
+    /// Creates a client of the named cluster and protocol, which sends its reads and writes to
+    /// `node`. `nodes` are in the order of their ids. `patience` is the total timeout of each
+    /// request.
     ///
     /// # Panics
     ///
@@ -51,7 +52,7 @@ impl<O: Objects> Client<O> {
         self
     }
 
-    /// The nodes, by number.
+    /// The id and address of each node.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.calls.nodes()
     }
@@ -89,7 +90,7 @@ impl<O: Objects> Client<O> {
     ///
     /// # Errors
     ///
-    /// If it does not answer in time.
+    /// If the node does not respond in time.
     pub async fn status(&self, node: ProcessId) -> Result<Status, CallError> {
         let deadline = deadline_in(self.patience);
         match self
@@ -103,11 +104,11 @@ impl<O: Objects> Client<O> {
         }
     }
 
-    /// Waits until the client's node has given it a place, and has answered.
+    /// Connects to the client's node, and waits for a first response.
     ///
     /// # Errors
     ///
-    /// If it does not do so in time.
+    /// If the node does not respond in time.
     pub async fn connect(&self) -> Result<(), CallError> {
         let (status, deadline) = (Operation::<O::Write>::Status, deadline_in(self.patience));
         let answer = self.calls.ask(self.node, &status, deadline).await;

@@ -1,9 +1,11 @@
-//! What nodes of [replicated objects](quorate::replication) offer to clients, and the client.
+//! The service and the client of [replicated objects](quorate::replication).
 //!
-//! All these protocols take the same requests, so one [`Service`] does for each of them, whatever it replicates ([`Objects`]).
+//! All these protocols take the same requests, so one [`Service`] serves them all, for any kind of
+//! [`Objects`].
 //!
-//! A [`Client`] stays at one node. What these objects promise is promised to a client that does: another node may not have seen yet
-//! what the first one has shown (`docs/comparing/atlas.md`).
+//! A [`Client`] always uses the same node. The consistency guarantees assume such a sticky client,
+//! because another node may not yet have the writes that the client has seen
+//! (`docs/comparing/atlas.md`).
 
 mod client;
 mod objects;

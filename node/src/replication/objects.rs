@@ -10,7 +10,7 @@ use quorate::protocol::Data;
 use quorate::replication::state_based::{ObservedRemoveSet, State};
 use quorate::replication::{Operation, Request, SetWrite};
 
-/// A kind of objects.
+/// A replicated data type.
 pub trait Objects: Debug + Send + 'static {
     /// A write to an object.
     type Write: Data;
@@ -34,7 +34,7 @@ impl Objects for Registers {
     }
 }
 
-/// Counters, which begin with 0 and to which numbers are added.
+/// Counters, which start at 0. A write adds a signed number.
 #[derive(Clone, Copy, Debug)]
 pub struct Counters;
 
@@ -62,11 +62,11 @@ impl Objects for Sets {
     }
 }
 
-/// Bytes of an addition beside those of its element, at most: its tag, and lengths.
+/// An upper bound on the overhead of one added element, in bytes: its tag and length prefixes.
 const ADDITION: usize = 32;
 
-/// Whether this process may add to a merged set: its copy is sent as a whole, so it may not grow without bound. Removals always have
-/// room.
+/// Whether a merged set stays within [`VALUE_MAX`] after this request. The limit exists because a
+/// replica sends its whole set in one message. Reads and removals are always allowed.
 pub fn set_has_room(
     state: &State<String, ObservedRemoveSet<Bytes>>,
     request: &Request<String, SetWrite<Bytes>>,

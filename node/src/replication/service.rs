@@ -1,4 +1,4 @@
-//! What a node of replicated objects offers to clients.
+//! The service of replicated objects, and its client protocol.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -20,27 +20,27 @@ use quorate::protocol::Protocol;
 use quorate::replication::{self, Output, Request, Response, Ticket, primary_backup};
 use quorate::timing::{ReplicationTimeouts, Timeouts};
 
-/// The name, in the handshakes of nodes and clients, of registers at a [primary](quorate::replication::primary_backup).
+/// The handshake name of [primary-backup](quorate::replication::primary_backup) registers.
 pub const PRIMARY_BACKUP_REGISTERS: &str = "primary-backup registers";
-/// … of [t-connected](quorate::replication::t_connected) registers.
+/// The handshake name of [t-connected](quorate::replication::t_connected) registers.
 pub const T_CONNECTED_REGISTERS: &str = "t-connected registers";
-/// … of registers at [quorums](quorate::replication::quorum).
+/// The handshake name of [quorum](quorate::replication::quorum) registers.
 pub const QUORUM_REGISTERS: &str = "quorum registers";
-/// … of [causal memory](quorate::replication::operation_based::Register).
+/// The handshake name of [causal memory](quorate::replication::operation_based::Register).
 pub const CAUSAL_REGISTERS: &str = "causal registers";
-/// … of registers whose copies are [merged](quorate::replication::state_based).
+/// The handshake name of [state-based](quorate::replication::state_based) registers.
 pub const MERGED_REGISTERS: &str = "merged registers";
-/// … of sets whose copies are merged.
+/// The handshake name of state-based sets.
 pub const MERGED_SETS: &str = "merged sets";
-/// … of counters whose copies are merged.
+/// The handshake name of state-based counters.
 pub const MERGED_COUNTERS: &str = "merged counters";
 
-/// Bytes of the longest name of an object.
+/// The maximum size of an object's name, in bytes.
 pub const NAME_MAX: usize = 1 << 10;
-/// Bytes of the longest value of a register or element of a set, and of all elements of a set together.
+/// The maximum size of a register's value, a set's element or a whole set, in bytes.
 pub const VALUE_MAX: usize = 1 << 20;
 
-/// A request of a client, to the node at which the client stays.
+/// A client's request to its node.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation<W> {
     /// Writes to an object, or reads it. Answered by [`Answer::Done`].
@@ -72,17 +72,17 @@ pub enum Answer<T> {
 /// The status of a node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Status {
-    /// The requests that the node has not answered.
+    /// The number of pending requests.
     pub pending: u64,
     /// Whether the node's disk is nearly full. Then it accepts no writes.
     pub is_disk_low: bool,
 }
 
-/// The time-outs of a node.
+/// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct ReplicationSettings {
-    /// The time after which the node resends what may have been lost. After this time a node of t-connected registers also responds without
-    /// the centre.
+    /// The interval between retransmissions. A node of t-connected registers also stops waiting for
+    /// the centre after this time.
     pub resend: Duration,
 }
 
@@ -101,10 +101,10 @@ impl From<ReplicationSettings> for ReplicationTimeouts {
     }
 }
 
-/// Whether a process in this state has room for a request.
+/// Decides whether a request keeps its object within a size limit, given the process's state.
 pub type Limit<S, W> = fn(&S, &Request<String, W>) -> bool;
 
-/// The requests that a node can take in one run.
+/// The number of tickets available to each run of a node.
 const TICKETS: u64 = 1 << 42;
 
 /// The service of a node whose process has states `S`.
@@ -121,8 +121,8 @@ pub struct Service<O: Objects, S> {
 }
 
 impl<O: Objects, S> Service<O, S> {
-    /// The service of a node whose store [was opened](crate::storage::Store::opened) this often: so its tickets are higher than those
-    /// of all earlier runs, as the protocols require.
+    /// Creates the service. `opened` must be [`Store::opened`](crate::storage::Store::opened), so
+    /// that this run's tickets exceed those of all earlier runs, as the protocols require.
     pub fn new(settings: ReplicationSettings, opened: u64) -> Self {
         let first = opened.saturating_mul(TICKETS);
         Self {
@@ -134,13 +134,13 @@ impl<O: Objects, S> Service<O, S> {
         }
     }
 
-    /// The same, but it refuses requests for which the process has no room.
+    /// Refuses requests for which `has_room` returns false.
     #[must_use]
     pub fn with_limit(self, has_room: Limit<S, O::Write>) -> Self {
         Self { has_room, ..self }
     }
 
-    /// The same, but it refuses writes while this disk is nearly full.
+    /// Refuses writes while this disk is nearly full.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
@@ -162,7 +162,8 @@ impl<O: Objects, S> Service<O, S> {
     }
 }
 
-/// The position of a message of primary-backup, whose repeats carry the sender's latest numbers.
+/// The sequence position of a primary-backup message. A hash cannot identify its retransmissions,
+/// because they carry the sender's latest numbers.
 fn position(message: &dyn Any) -> Option<u64> {
     match message.downcast_ref::<primary_backup::Message<String, Bytes>>()? {
         // A link carries only one of the two kinds.
@@ -232,7 +233,8 @@ where
         (!self.pending.disk.is_exhausted()).then_some(message)
     }
 
-    /// One at a time: whether there is room for a request depends on those before it.
+    /// Submits one request at a time, because the size limit depends on the effects of earlier
+    /// requests.
     fn submit(&mut self, state: &P::State) -> Vec<Request<String, O::Write>> {
         while let Some(request) = self.next_request() {
             if (self.has_room)(state, &request) {

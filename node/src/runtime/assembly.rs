@@ -1,4 +1,5 @@
-//! Builds a node from its parts. Servers, fault tests and benchmarks all start their nodes here.
+//! Builds a node from its parts. Servers, the simulation, fault tests and benchmarks all use this
+//! module, so they run the same node.
 
 use std::collections::BTreeMap;
 
@@ -22,14 +23,15 @@ pub struct Site {
     pub handshake: String,
     /// The node's id.
     pub me: ProcessId,
-    /// The addresses of the cluster's first nodes, in the order of their ids.
+    /// The addresses of the cluster's initial nodes, in the order of their ids.
     pub nodes: Vec<Address>,
     /// The node's open store.
     pub store: Store,
     /// The node's listener.
     pub listener: Listener,
-    /// The disks of the first nodes. If this is empty, the node takes them from its store. A new
-    /// node then waits until it has been [introduced](crate::transport::introduce) to all others.
+    /// The store incarnations of the initial nodes. If this is empty, the node reads them from its
+    /// store. A new node then waits until it has been [introduced](crate::transport::introduce) to
+    /// all others.
     pub disks: Disks,
     /// The settings that the store keeps, and with which the node must always be started.
     pub fixed: FixedSettings,
@@ -39,7 +41,7 @@ pub struct Site {
     pub tls: Option<Tls>,
     /// The limits of the event loop and the transport.
     pub settings: NodeSettings,
-    /// Where the node writes its steps.
+    /// An optional trace of the process's steps.
     pub trace: Option<Trace>,
 }
 
@@ -82,7 +84,7 @@ impl Site {
     ///
     /// # Errors
     ///
-    /// If the store fails, is not the one in [`Site::disks`], or has kept other settings.
+    /// If the store fails, is not the one in [`Site::disks`], or has recorded different settings.
     pub async fn assemble<P: Protocol, S: Service<P>>(
         self,
         protocol: P,
@@ -99,7 +101,8 @@ impl Site {
         protocol: P,
         service: S,
     ) -> Result<Assembly<P, S>, Error> {
-        // Until the nodes have met, the operator may still correct the settings.
+        // The settings are stored only after the introduction, so the operator can correct them
+        // until then.
         self.store.keep_settings(&self.fixed)?;
         let (hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
         let node = Node {
@@ -116,7 +119,7 @@ impl Site {
         Ok(Assembly { node, checks })
     }
 
-    /// The disks of the first nodes, of which this node is one.
+    /// The store incarnations of the initial nodes. This node must be one of them.
     pub(crate) async fn first_disks(&self) -> Result<Disks, Error> {
         if !self.disks.is_empty() {
             self.store.keep_disks(self.me, &self.disks)?;
@@ -179,7 +182,8 @@ impl<P: Protocol, S: Service<P>> Assembly<P, S> {
     ///
     /// # Errors
     ///
-    /// If the disk fails, the store is damaged or removed, or a peer contradicts the node.
+    /// If the disk fails, the store is damaged or removed, or a peer knows a different store for
+    /// this node.
     pub async fn run(self, stop: CancellationToken, readiness: &Readiness) -> Result<(), Error> {
         self.node.run_with(stop, readiness, self.checks).await
     }

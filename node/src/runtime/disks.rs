@@ -1,4 +1,4 @@
-//! The disks of a cluster's nodes, as a node knows them before it runs.
+//! Finds the incarnations of all nodes' stores before a node runs.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,8 @@ use crate::tls::Tls;
 use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce_with};
 use quorate::protocol::ProcessId;
 
-/// The disks of all nodes, as the node `me` has kept them. A new node is introduced to the others first, for which all must be up.
+/// Returns the incarnations of all nodes' stores, as recorded in `store`. A new node first learns
+/// them from its peers, which must all be up.
 ///
 /// # Errors
 ///

@@ -1,4 +1,4 @@
-//! Why a node does not start, or comes to an end.
+//! Runtime errors.
 
 use std::io;
 use std::sync::Arc;
@@ -9,23 +9,23 @@ use thiserror::Error;
 
 use crate::storage;
 
-/// Why a node does not start, or comes to an end.
+/// An error that stops a node, or prevents it from starting.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// Its disk.
+    /// The store has failed.
     #[error(transparent)]
     Storage(Arc<storage::Error>),
     /// The trace cannot be written.
     #[error("cannot write the trace: {0}")]
     Trace(io::Error),
-    /// The thread that writes has panicked.
+    /// The writer thread has panicked.
     #[error("the thread that writes to the disk has panicked")]
     WriterPanicked,
-    /// A setting makes no sense.
+    /// A setting is invalid.
     #[error(transparent)]
     Configuration(#[from] ConfigurationError),
-    /// A running peer names another store for this node, which has no evidence against that.
+    /// A running peer knows a different store for this node, so this node may have lost its data.
     #[error(
         "node {} runs in a cluster of the same name, in which node {} has a different store",
         .peer.0,

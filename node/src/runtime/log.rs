@@ -1,5 +1,16 @@
-//! The log of a node's process, on its way to the disk. Records that sum it up are blobs, and may be written in advance. A log
-//! that grows long without such a record is replaced by a checkpoint.
+//! Collects a process's records into batches, and compacts its log.
+//!
+//! Snapshots and checkpoints are written in the background as blobs. The node first reserves a
+//! position in the log, and keeps appending after it. Once the blob is durable, a reference to it
+//! fills that position and replaces all earlier records. Later records are not rewritten. The space
+//! of the old ones is recycled in the background.
+//!
+//! A *snapshot* is a record that [sums up](DiskState::sums_up) the log. The service prepares it
+//! before the process writes it.
+//!
+//! A *checkpoint* bounds a log that grows without a snapshot. The background thread reads and
+//! replays the earlier records, so memory holds up to three copies of the state meanwhile. An
+//! interrupted checkpoint starts again after a restart, and a snapshot cancels it.
 
 use crate::environment::Levels;
 use crate::storage::{self, Batch, BlobId, Blobs};
@@ -10,41 +21,44 @@ use super::{Log, Process};
 /// The next batch for the writer, and the blobs to which the log refers.
 pub(super) struct DiskLog<P: Protocol> {
     pub(super) blobs: Blobs<RecordOf<P>>,
-    /// The next batch. Between turns it is empty, unless the writer's queue was full, or it refers to a blob that is not durable yet.
+    /// The next batch. It is held across iterations of the event loop if the writer's queue is
+    /// full, or if it refers to a blob that is not durable yet.
     pub(super) batch: Batch,
     /// The blobs to which the log refers.
     pub(super) referred: Vec<BlobId>,
-    /// The record that is written in advance, until the process writes it.
+    /// The snapshot that is being written in advance. It is kept until the process writes its
+    /// record.
     pub(super) prepared: Option<Prepared<RecordOf<P>>>,
-    /// The checkpoint that is under way. There is none while a record is prepared: both reserve places.
+    /// The checkpoint in progress. `None` while a snapshot is prepared, because the log allows only
+    /// one reservation.
     pub(super) checkpoint: Option<Checkpoint>,
 }
 
-/// A checkpoint for which a place is reserved.
+/// A checkpoint for which a log position is reserved.
 pub(super) struct Checkpoint {
     /// The number of the batch with the reservation.
     pub(super) reserved_by: u64,
-    /// Its blob, once that batch is durable.
+    /// The checkpoint's blob, which is started once the reservation is durable.
     pub(super) blob: Option<BlobId>,
-    /// Bytes of the log before the reserved place.
+    /// The size of the log before the reservation, in bytes.
     pub(super) log_bytes: usize,
 }
 
-/// A record that is written before the process writes it.
+/// A snapshot record that is stored as a blob before the process writes it.
 pub(super) struct Prepared<R> {
-    /// The record.
     record: R,
-    /// The fewest records whose fold is the same as that of all earlier ones and this one. Their places are reserved.
+    /// The records that will fill the reserved positions. They reproduce the state after `record`.
     records: Vec<R>,
-    /// The one of these that sums up the log.
+    /// The blob of the snapshot among `records`.
     pub(super) blob: BlobId,
-    /// Bytes of the log before the reserved places.
+    /// The size of the log before the reservation, in bytes.
     pub(super) log_bytes: usize,
 }
 
 impl<P: Protocol> DiskLog<P> {
-    /// Begins to write a record that the process is to write soon, behind which the disk has these contents. The batch has all records that the process has
-    /// written so far, and with them the log has this many bytes.
+    /// Starts storing a snapshot record that the process will write later. `durable` is the state
+    /// after that record. All records so far must already have been appended, and `log_bytes` must
+    /// include them.
     pub(super) fn prepare(
         &mut self,
         process: &Process<P>,
@@ -96,7 +110,7 @@ impl<P: Protocol> DiskLog<P> {
         self.blobs.add_levels(levels);
     }
 
-    /// Whether the blobs are durable to which the batch may refer.
+    /// Whether all blobs that the batch may refer to are durable.
     pub(super) fn is_ready(&self) -> bool {
         self.blobs.are_durable(&self.referred)
     }

@@ -1,4 +1,5 @@
-//! What a node counts and measures, for Prometheus: through the `metrics` facade, which does nothing unless somebody listens.
+//! The runtime's Prometheus metrics. They use the `metrics` facade, which does nothing unless a
+//! recorder is installed.
 
 use std::sync::atomic::Ordering;
 
@@ -6,7 +7,6 @@ use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 
 use crate::transport::Counters;
 
-/// The counters and measurements of a node.
 pub(super) struct Metrics {
     pub(super) turns: Counter,
     pub(super) turn_seconds: Histogram,
@@ -16,7 +16,7 @@ pub(super) struct Metrics {
     pub(super) records: Histogram,
     pub(super) sync_seconds: Histogram,
     pub(super) pending: Gauge,
-    /// Each counter with the gauge that has its released name.
+    /// Each counter is also exported as a gauge, under the name that earlier releases used.
     messages_sent: (Counter, Gauge),
     messages_dropped: (Counter, Gauge),
 }

@@ -1,15 +1,24 @@
-//! The runtime: a process of any [`Protocol`] on a disk and a network.
+//! Runs a process of any [`Protocol`] on a disk and a network.
 //!
-//! A *node* is one process, its [`Store`](crate::storage::Store), its [`Transport`](crate::transport::Transport), and a
-//! [`Service`]: what its clients may ask, and what the process is asked for that. [`Node::run`] is its one thread of control.
-//! Each of its turns takes in what has come meanwhile, be it messages, requests, timers that have fired, records that are
-//! durable; steps the process with each; and has all records that this made written, in one batch. What waits for a record is
-//! held back by the same [`Driver`](quorate::protocol::Driver) that the models step, so that nothing is told that is not
-//! durable.
+//! A *node* consists of one process, its [`Store`](crate::storage::Store), its
+//! [`Transport`](crate::transport::Transport), and a [`Service`], which translates between clients
+//! and the process. [`Site`] builds a node, and [`Node::run`] is its event loop.
 //!
-//! While records are being synced the next turns go on; what they write is synced together afterwards
-//! ([`Writer`](crate::storage::Writer)). A node whose disk has failed comes to an end: what was not reported durable was told
-//! to nobody.
+//! Each iteration of the loop steps the process with the pending messages, requests, timeouts and
+//! durability reports. It then passes the new records to the [`Writer`](crate::storage::Writer) as
+//! one batch. Messages and outputs are held back until all earlier forced records are durable, by
+//! the same [`Driver`](quorate::protocol::Driver) that the models use.
+//!
+//! The loop keeps running during a sync, and the batches that it produces meanwhile share the next
+//! sync (group commit). Each sync therefore covers more records as the load grows, and nothing
+//! waits for a batch to fill. If the disk fails, the node stops without releasing the held messages
+//! and outputs.
+//!
+//! # Threads
+//!
+//! Three threads support the event loop. One writes the log, one writes snapshots and checkpoints
+//! and deletes old records, and one frees large values. The event loop never syncs the log itself,
+//! because it must serve timers during a slow sync.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,7 +54,7 @@ pub use timers::Timers;
 pub(crate) use timers::draw;
 pub use trace::Trace;
 
-/// A part of a node that only a simulator looks at. It may change in any release.
+/// Internal events and state that a node exposes to a simulator. This may change in any release.
 #[doc(hidden)]
 #[non_exhaustive]
 #[expect(missing_debug_implementations, reason = "protocols have none")]
@@ -56,7 +65,7 @@ pub enum Inspection<'a, P: Protocol> {
     Written(&'a RecordOf<P>),
     /// The process has learned that this many further records are durable.
     Durable(usize),
-    /// The service adds its levels, and those of the process in this state.
+    /// Requests the resource usage of the service, and of the process in this state.
     Levels(&'a P::State, &'a mut Levels),
 }
 
@@ -65,26 +74,28 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// A client's request.
     type Request: DeserializeOwned + Send + 'static;
 
-    /// The process is about to start with this protocol.
+    /// Called once, before the process starts.
     fn starts(&mut self, _protocol: &P) {}
 
-    /// A client asks something, and is to be answered there. What the process is asked for it is collected.
+    /// Handles a client's request. The response goes to `client`. The service queues any resulting
+    /// requests to the process until [`Service::submit`].
     ///
     /// With TLS, the client may have any role. The service must
     /// [require](crate::transport::Caller::require) the role that the request needs.
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request);
 
-    /// How the transport treats the protocol's messages. Asked once, after [`Service::starts`].
+    /// How the transport treats the protocol's messages. Called once, after [`Service::starts`].
     fn wire(&self) -> Wire<P::Message> {
         Wire::default()
     }
 
-    /// The message with which the process is stepped in place of one that has arrived. `None` loses it.
+    /// Filters an incoming message. Returns the message to deliver to the process, or `None` to
+    /// drop it.
     fn screen(&mut self, message: P::Message) -> Option<P::Message> {
         Some(message)
     }
 
-    /// A message has arrived for the process, which is stepped with it next.
+    /// Called just before a message is delivered to the process.
     fn arrived(&mut self, _state: &P::State, _from: ProcessId, _message: &P::Message) {}
 
     /// Whether a message may wait a few milliseconds, to share a packet with the next one to the same
@@ -93,36 +104,39 @@ pub trait Service<P: Protocol>: Send + 'static {
         false
     }
 
-    /// Takes the collected requests for the process, which then receives them one after the other. Called again until there are
-    /// none.
+    /// Takes the queued requests, which the node submits to the process in order. Called repeatedly
+    /// until it returns none.
     fn submit(&mut self, state: &P::State) -> Vec<P::Request>;
 
-    /// The process tells something.
+    /// Handles an output of the process.
     fn tell(&mut self, output: P::Output);
 
-    /// A turn is over.
+    /// Called at the end of each iteration of the event loop.
     fn turned(&mut self, state: &P::State);
 
-    /// A large record that sums up the log, and that the process is to write soon, with the contents of the disk behind it; or nothing. The node writes it
-    /// in advance, while it goes on with other records, and then calls [`Service::prepared`]. It must not matter whether the records that the process
-    /// writes meanwhile come before this one or behind it. Asked after each turn,
-    /// unless an earlier one is replacing the log. A further record cancels one that the process has
-    /// not written yet.
+    /// Returns a snapshot record that the process will write soon, and the durable state after that
+    /// record. The node stores the snapshot in the background, and then calls
+    /// [`Service::prepared`].
+    ///
+    /// The record must commute with all records that the process writes meanwhile. Returning a new
+    /// record cancels an earlier one that the process has not written yet.
+    ///
+    /// Called after each iteration of the event loop, except while the log is being replaced.
     fn prepare(&mut self, _state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {
         None
     }
 
-    /// The record that [`Service::prepare`] has returned is on the disk.
+    /// Called when the record from [`Service::prepare`] is durable.
     fn prepared(&mut self) {}
 
-    /// Whether the node should [shrink](storage::Blobs::shrink) its file once the records so far are
-    /// durable. Asked after each iteration of the event loop.
+    /// Whether the node should [shrink](storage::Blobs::shrink) its files once the records so far
+    /// are durable. Called after each iteration of the event loop.
     fn requests_shrink(&mut self, _state: &P::State) -> bool {
         false
     }
 
-    /// The node's disk. The node postpones snapshots and checkpoints for which it lacks the space.
-    /// The default has a reserve of 16 MiB. Asked once, at the start.
+    /// The free space of the node's disk. The node postpones snapshots and checkpoints that do not
+    /// fit. The default has a reserve of 16 MiB. Called once, at the start.
     fn disk_space(&self) -> DiskSpace {
         DiskSpace::default()
     }
@@ -141,10 +155,12 @@ pub trait Service<P: Protocol>: Send + 'static {
         Err(log.refusal())
     }
 
-    /// The node was told to stop. Returns whether the service is ready to. The node asks in each turn, and stops after a second at the latest.
+    /// Returns whether the service is ready to stop. Called in each iteration of the event loop
+    /// during shutdown. After one second, the node stops regardless.
     fn leave(&mut self, state: &P::State) -> bool;
 
-    /// How long a timer runs that is set now. With chance, where the protocol wants it.
+    /// The duration of a timer that is being set. The service adds any randomisation that the
+    /// protocol needs.
     fn duration(&mut self, timer: &P::Timer) -> Duration;
 
     /// Like [`Service::duration`], for timers whose length depends on the state after the step.

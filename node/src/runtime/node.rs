@@ -16,23 +16,26 @@ use crate::transport::{Address, Checks, Hello, Peers, TransportSettings};
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::ConfigurationError;
 
-/// How a node is run.
+/// The limits of the event loop and the transport.
 #[derive(Clone, Debug)]
 pub struct NodeSettings {
-    /// How it speaks.
+    /// The transport's limits and timeouts.
     pub transport: TransportSettings,
-    /// Messages, and requests, that wait for a turn. When there are so many, no more are read.
+    /// The capacity of each of the two inboxes, for messages and for requests. The node stops
+    /// reading while an inbox is full.
     pub inbox_max: usize,
-    /// Messages, and requests, of one turn.
+    /// The most items that one iteration of the event loop takes from each inbox.
     pub turn_max: usize,
-    /// Bytes of records after which a log is replaced by a [checkpoint](crate::storage::Blobs::checkpoint), if no record has summed it up before;
-    /// or, if it has then grown to less than three times the last one, later.
+    /// The growth of the log, in bytes, that triggers a
+    /// [checkpoint](crate::storage::Blobs::checkpoint). The log may always grow by twice the size
+    /// of the last checkpoint. A snapshot resets the count.
     pub log_bytes_max: usize,
-    /// How long records for which nothing waits may wait themselves, to be written together with others: a sync less. A crash
-    /// loses them, as it may lose any lazy record.
+    /// The longest time for which lazy records are buffered, so that they can share a sync with
+    /// later records. A crash loses them, which protocols must tolerate.
     pub lazy_max: Duration,
-    /// Bytes of records that may wait for the disk. With more, the node ignores its peers, as if their messages were lost: a majority with quicker
-    /// disks would otherwise fill its memory. It still answers clients, whose pending requests have limits of their own.
+    /// The most bytes of records that may wait for the disk. Above this limit, the node drops its
+    /// peers' messages, because a majority with faster disks could otherwise fill its memory. It
+    /// still serves clients, whose pending requests have separate limits.
     pub backlog_max: usize,
 }
 
@@ -66,26 +69,26 @@ impl NodeSettings {
     }
 }
 
-/// A process, and what it runs on.
+/// A process with its store, network and service.
 #[derive(Debug)]
 pub struct Node<P: Protocol, S, L = TcpListener> {
     /// The protocol.
     pub protocol: P,
     /// The process that this node runs.
     pub me: ProcessId,
-    /// Where its records are.
+    /// The store for the process's records.
     pub store: Store,
     /// The service for clients.
     pub service: S,
     /// The identity of this node in handshakes.
     pub hello: Hello,
-    /// Where others find it.
+    /// The listener for peers and clients.
     pub listener: L,
-    /// Where it finds others.
+    /// The addresses of the other nodes.
     pub peers: BTreeMap<ProcessId, Address>,
-    /// How it is run.
+    /// The limits of the event loop and the transport.
     pub settings: NodeSettings,
-    /// Where its steps are written to.
+    /// An optional trace of the process's steps.
     pub trace: Option<Trace>,
 }
 
@@ -94,11 +97,12 @@ where
     P: Protocol,
     S: Service<P>,
 {
-    /// Runs it until it is stopped: then what it has written is synced, and its store is closed.
+    /// Runs the node until `stop` is cancelled. The node then syncs its records and closes its
+    /// store.
     ///
     /// # Errors
     ///
-    /// If its disk fails: then it stops by itself.
+    /// If the disk fails, or the store is damaged or removed.
     pub async fn run(self, stop: CancellationToken) -> Result<(), Error> {
         self.run_reporting(stop, &Readiness::default()).await
     }
@@ -173,7 +177,7 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
     }
 }
 
-/// Waits until a peer contradicts the node, or its store is damaged.
+/// Waits until the store is damaged, or a peer knows a different store for this node.
 fn failure(node: ProcessId, members: Option<Peers>, store: Integrity) -> BoxFuture<'static, Error> {
     let contradiction = async move {
         match members {

@@ -1,5 +1,5 @@
-//! A process on a clock and a disk, without any I/O: its driver, the timers that are set, and the records that its disk was
-//! given.
+//! Adds timers and a [`Log`] to a protocol's driver. This module performs no I/O, so tests can
+//! drive it.
 
 use std::time::{Duration, Instant};
 
@@ -10,13 +10,13 @@ use super::Timers;
 
 /// The host of a process: carries out its sends and outputs, and chooses how long its timers run.
 pub trait Host<P: Protocol> {
-    /// Sends a message to another process, or loses it.
+    /// Sends a message to another process. The message may be lost.
     fn send(&mut self, to: ProcessId, message: P::Message);
 
     /// Hands an output to the application.
     fn emit(&mut self, output: P::Output);
 
-    /// How long a timer runs that is set now.
+    /// The duration of a timer that is being set.
     fn duration(&mut self, timer: &P::Timer) -> Duration;
 
     /// Like [`Host::duration`], for timers whose length depends on the state after the step.
@@ -24,10 +24,11 @@ pub trait Host<P: Protocol> {
         self.duration(timer)
     }
 
-    /// A step was taken, and these are its effects. None of them is carried out yet.
+    /// Observes a step, before any of its effects are carried out.
     fn step(&mut self, input: &Input<P>, effects: &[Effect<P>]);
 
-    /// The `count` oldest records have become durable. What waited for them is carried out next.
+    /// Called when the `count` oldest pending records are durable, before the effects that waited
+    /// for them are released.
     fn durable(&mut self, count: usize);
 
     /// Whether [`Host::step`] is called.
@@ -36,44 +37,45 @@ pub trait Host<P: Protocol> {
 
 /// Encodes and stores the records of a process, in order.
 pub trait Log<P: Protocol> {
-    /// Why a record is not taken.
+    /// The error of a failed write.
     type Error;
 
-    /// Takes a record, behind all others of the process.
+    /// Appends a record to the process's log.
     ///
     /// # Errors
     ///
-    /// If it is not taken.
+    /// If the record cannot be encoded or stored.
     fn append(&mut self, process: ProcessId, record: &RecordOf<P>) -> Result<(), Self::Error>;
 
-    /// Whether the log is prepared for a record: [`Log::append`] replaces earlier records by it, although it comes behind them.
+    /// Whether this snapshot record was stored in advance. If so, [`Log::append`] compacts the log
+    /// with it, and [`Log::replace`] is not needed.
     fn is_prepared(&self, _record: &RecordOf<P>) -> bool {
         false
     }
 
-    /// Takes the fewest records whose fold is this ([`DiskState::records`]), in place of all others of the process.
+    /// Replaces the process's log with the [records](DiskState::records) of `durable`.
     ///
     /// # Errors
     ///
-    /// If they are not taken.
+    /// If a record cannot be encoded or stored.
     fn replace(&mut self, process: ProcessId, durable: &P::Durable) -> Result<(), Self::Error>;
 }
 
-/// A process that is up.
+/// A running process.
 #[derive(Debug)]
 pub struct Process<P: Protocol> {
     protocol: P,
     me: ProcessId,
     driver: Driver<P>,
     timers: Timers<P::Timer>,
-    /// How many of the pending records the log was given.
+    /// The number of pending records that have been passed to the log.
     given: usize,
 }
 
-/// The result of giving records to the log.
+/// The result of [`Process::give`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Given {
-    /// How many records the log had not been given before. They become durable with this write.
+    /// The number of new records. They become durable with this write.
     pub records: usize,
     /// Whether the log was replaced.
     pub replaced: bool,
@@ -129,7 +131,7 @@ impl<P: Protocol, H: Host<P>> Outside<P> for Clocked<'_, P, H> {
 }
 
 impl<P: Protocol> Process<P> {
-    /// Comes up, with what is on its disk.
+    /// Starts a process from its recovered durable state.
     pub fn start(
         protocol: P,
         me: ProcessId,
@@ -150,12 +152,13 @@ impl<P: Protocol> Process<P> {
         }
     }
 
-    /// Lets all timers run longer: while the process was busy, it has not waited.
+    /// Postpones all timers, so that time spent on work such as recovery does not count towards a
+    /// timeout.
     pub fn delay_timers(&mut self, by: Duration) {
         self.timers.delay(by);
     }
 
-    /// Takes a step.
+    /// Steps the process with one input.
     pub fn step(&mut self, input: Input<P>, now: Instant, host: &mut impl Host<P>) {
         let mut outside = Clocked::new(host, &mut self.timers);
         (self.driver).step(&self.protocol, self.me, input, &mut outside);
@@ -169,11 +172,12 @@ impl<P: Protocol> Process<P> {
         }
     }
 
-    /// The disk has made the `count` oldest records durable.
+    /// Reports that the `count` oldest pending records are durable, and releases the effects that
+    /// waited for them.
     ///
     /// # Panics
     ///
-    /// If its log was not given as many.
+    /// If fewer than `count` pending records have been passed to the log.
     pub fn durable(&mut self, count: usize, now: Instant, host: &mut impl Host<P>) {
         assert!(
             count <= self.given,
@@ -187,12 +191,12 @@ impl<P: Protocol> Process<P> {
         outside.start_timers(&self.driver.state, now);
     }
 
-    /// Gives the log what it was not given; or, if a record among that sums the log up, replaces it by the fewest
-    /// records whose fold is the same.
+    /// Appends the new records to the log. If one of them is a snapshot that was not
+    /// [prepared](Log::is_prepared), replaces the log with the current durable state instead.
     ///
     /// # Errors
     ///
-    /// If the log does not take a record.
+    /// If a record cannot be encoded or stored.
     pub fn give<L: Log<P>>(&mut self, log: &mut L) -> Result<Given, L::Error> {
         if (self.unwritten()).any(|it| P::Durable::sums_up(it) && !log.is_prepared(it)) {
             log.replace(self.me, &self.protocol.durable(&self.driver.state))?;
@@ -204,7 +208,7 @@ impl<P: Protocol> Process<P> {
         Ok(self.all_given(false))
     }
 
-    /// The records that the log was not given.
+    /// The records that have not been passed to the log yet.
     pub(super) fn unwritten(&self) -> impl Iterator<Item = &RecordOf<P>> {
         self.driver.pending().skip(self.given)
     }
@@ -219,12 +223,13 @@ impl<P: Protocol> Process<P> {
         Given { records, replaced }
     }
 
-    /// Whether there are records that the log was not given.
+    /// Whether any records have not been passed to the log yet.
     pub fn has_more(&self) -> bool {
         self.pending() > self.given
     }
 
-    /// Whether anything waits for a record that the log was not given: later messages and outputs, or a report of durability.
+    /// Whether the log should be written now: an unwritten record is forced, or an effect waits for
+    /// it.
     pub fn is_log_awaited(&self) -> bool {
         let mut records = self.driver.hold_back.pending().skip(self.given);
         records.any(|pending| pending.forced || !pending.releases.is_empty())
@@ -245,7 +250,7 @@ impl<P: Protocol> Process<P> {
         self.me
     }
 
-    /// How many records are pending.
+    /// The number of records that are not durable yet.
     pub fn pending(&self) -> usize {
         self.driver.hold_back.len()
     }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Whether a node should be sent clients: it has recovered its state, it is not stopping, and its
-/// service [is ready](super::Service::is_ready). Clones share the flag, which is false at first.
+/// Whether a node is ready for clients: it has recovered its state, it is not stopping, and its
+/// service [is ready](super::Service::is_ready). Clones share the flag, which is initially false.
 #[derive(Clone, Debug, Default)]
 pub struct Readiness(Arc<AtomicBool>);
 

@@ -8,10 +8,11 @@ use super::{Host, Inspection, Service, Trace};
 use crate::environment::now;
 use crate::transport::{Transport, Urgency, Wire};
 
-/// The longest time for which a message [waits](Service::may_wait) for the next one.
+/// The longest time for which a message [waits](Service::may_wait) to share a packet with the next
+/// one. To the protocol this is a network delay, which the models cover.
 const LINGER: Duration = Duration::from_millis(5);
 
-/// A transport, and the peers for which it holds messages that may wait.
+/// A transport, and the deadlines of its deferred messages.
 pub(super) struct Network {
     pub(super) transport: Transport,
     /// Each peer with the time at which its messages are due, earliest first.
@@ -28,7 +29,7 @@ impl Network {
         let place = self.waiting.iter().position(|(peer, _)| *peer == to);
         match (urgency, place) {
             (Urgency::Now, Some(place)) => {
-                // The urgent message may have been dropped.
+                // Flush explicitly, because the outbox may have dropped the urgent message.
                 self.transport.flush(self.waiting.remove(place).0);
             }
             (Urgency::Later, None) => self.waiting.push((to, now() + LINGER)),

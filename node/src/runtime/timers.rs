@@ -1,4 +1,4 @@
-//! Timers that are set, and when they fire.
+//! The deadlines of a process's timers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ pub(crate) fn draw(range: Durations) -> Duration {
     }
 }
 
-/// The timers of a process that are set. There may be one for each pending request.
+/// The running timers of a process. There may be one for each pending request.
 #[derive(Clone, Debug)]
 #[derive_where(Default)]
 pub struct Timers<Timer> {
@@ -24,7 +24,7 @@ pub struct Timers<Timer> {
 }
 
 impl<Timer: Ord + Clone> Timers<Timer> {
-    /// Sets one, or sets it anew: it fires after so long. One that would never fire within what the clock can tell never does.
+    /// Sets or restarts a timer. The timer never fires if its deadline overflows the clock.
     pub fn set(&mut self, timer: Timer, now: Instant, after: Duration) {
         self.cancel(&timer);
         if let Some(at) = now.checked_add(after) {
@@ -33,31 +33,31 @@ impl<Timer: Ord + Clone> Timers<Timer> {
         }
     }
 
-    /// Lets all run longer.
+    /// Postpones all timers.
     pub fn delay(&mut self, by: Duration) {
         for (at, timer) in std::mem::take(self).by_time {
             self.set(timer, at, by);
         }
     }
 
-    /// Stops one.
+    /// Cancels a timer, if it is running.
     pub fn cancel(&mut self, timer: &Timer) {
         if let Some((timer, at)) = self.by_timer.remove_entry(timer) {
             self.by_time.remove(&(at, timer));
         }
     }
 
-    /// The number of entries, which is larger if the two indexes disagree.
+    /// The size of the larger index, so that a leak in either one shows.
     pub(super) fn count(&self) -> usize {
         self.by_timer.len().max(self.by_time.len())
     }
 
-    /// When the next one fires.
+    /// The earliest deadline.
     pub fn next(&self) -> Option<Instant> {
         self.by_time.first().map(|(at, _)| *at)
     }
 
-    /// Takes out one that has fired by now: the earliest.
+    /// Removes and returns the earliest timer, if it has expired.
     pub fn fired(&mut self, now: Instant) -> Option<Timer> {
         if self.next()? > now {
             return None;

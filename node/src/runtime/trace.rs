@@ -1,6 +1,8 @@
-//! A trace: every step of a process, and every time that records became durable, a line of JSON each, so that a run can be
-//! looked at, and checked, afterwards. A step's effects are what it wants done; what of them waits for a record, by the rule of
-//! [`HoldBack`](quorate::protocol::HoldBack), is done when that is durable.
+//! Traces a process for later inspection, with one line of JSON for each step and each durability
+//! report.
+//!
+//! A step's line lists the effects that the process requested. An effect that is [held
+//! back](quorate::protocol::HoldBack) happens only when its record becomes durable.
 
 use std::fmt::{self, Debug};
 use std::io::{self, Write};
@@ -10,7 +12,7 @@ use serde::Serialize;
 
 use quorate::protocol::{DiskState, Effect, Input, ProcessId, Protocol, RecordOf};
 
-/// Where steps are written to.
+/// Writes the steps of a process as lines of JSON.
 pub struct Trace {
     writer: Box<dyn Write + Send>,
     failure: Option<io::Error>,
@@ -26,7 +28,7 @@ impl Debug for Trace {
 
 #[derive(Serialize)]
 struct Line<Event> {
-    /// Since 1970, in microseconds.
+    /// The time since the Unix epoch.
     microseconds: u128,
     process: ProcessId,
     #[serde(flatten)]
@@ -74,7 +76,7 @@ enum Done<'a, P: Protocol> {
 }
 
 impl Trace {
-    /// Writes there, in small parts: give it a buffer.
+    /// Creates a trace. `writer` should be buffered, because it receives many small writes.
     pub fn new(writer: impl Write + Send + 'static) -> Self {
         Self {
             writer: Box::new(writer),
@@ -82,7 +84,7 @@ impl Trace {
         }
     }
 
-    /// Writes a step. After a failure no more.
+    /// Records a step. Does nothing after a failed write.
     pub fn step<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -96,7 +98,8 @@ impl Trace {
         self.line(process, step);
     }
 
-    /// Writes that so many of the oldest records have become durable. After a failure no more.
+    /// Records that the `count` oldest pending records are durable. Does nothing after a failed
+    /// write.
     pub fn durable(&mut self, process: ProcessId, count: usize) {
         self.line(process, Durable { durable: count });
     }
@@ -119,11 +122,11 @@ impl Trace {
         }
     }
 
-    /// Writes what is in the buffer.
+    /// Flushes the underlying writer.
     ///
     /// # Errors
     ///
-    /// If that, or something before, could not be written.
+    /// If the flush or an earlier write has failed.
     pub fn flush(&mut self) -> io::Result<()> {
         match self.failure.take() {
             Some(error) => Err(error),

@@ -16,9 +16,9 @@ use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
 
-/// Batches that wait for the disk, each the work of a turn.
+/// The capacity of the writer's queue. Each iteration of the event loop adds at most one batch.
 const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
-/// The longest time between the signal to stop and the stop.
+/// The time that a service is given to finish its work at shutdown.
 const LEAVES_WITHIN: Duration = Duration::from_secs(1);
 
 /// Recovers a node's process from its store, and runs the event loop until the node is stopped.
@@ -41,7 +41,8 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         blobs.extend(blob.map(|blob| (blob, record)));
     }
     node.service.inspect(Inspection::Recovered(&durable));
-    // What earlier runs have written counts: otherwise a node that restarts often would never replace its log.
+    // Count the records of earlier runs too. Otherwise a node that restarts often would never take
+    // a checkpoint.
     let fewest = storage::size(&durable, |record| {
         blobs.iter().any(|(_, blob)| blob == record)
     })?;
@@ -80,7 +81,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     let (wakeups, to_written) = Wakeups::new(stop, space.clone());
     let to_blobs = to_written.clone();
     let blobs = Blobs::within(space.clone(), &node.store, blobs, move |blob, result| {
-        // If the node has ended, nobody needs to know.
+        // Sending fails only if the node has stopped.
         let _ = to_blobs.send(result.map(|bytes| Finished::Blob { blob, bytes }));
     });
     let turns = Turns {
@@ -116,7 +117,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
 struct Turns<P: Protocol, S> {
     process: Process<P>,
     surroundings: Surroundings<P::Message, S>,
-    /// Before the writer: they share the store.
+    /// Declared before `writer`, so that it is dropped first: the two share the store.
     log: DiskLog<P>,
     /// The blobs to which the log referred before it was last replaced.
     obsolete: Vec<Blob<RecordOf<P>>>,
@@ -132,11 +133,11 @@ struct Turns<P: Protocol, S> {
     to_written: UnboundedSender<Written>,
     /// The number of records in the next batch.
     batch_records: usize,
-    /// The number of batches that the writer was given.
+    /// The number of batches passed to the writer so far.
     batches: u64,
-    /// The size of those that are not durable yet.
+    /// The size of the writer's batches that are not durable yet.
     writer_bytes: usize,
-    /// Since when there are records that the disk was not given, because nothing waits for them.
+    /// The time at which the oldest unwritten lazy record was buffered.
     lazy_since: Option<Instant>,
     /// Bytes written since the log was last replaced.
     log_bytes: usize,
@@ -167,7 +168,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                         .poll_recv_many(context, &mut asked, turn_max)
                         .is_ready()
             };
-            // A report causes no iteration, which would hide a lost wake-up.
+            // Report without running an iteration, because an iteration would hide a lost wake-up.
             while let Some(simulator) = wakeups.wait(self.next_alarm(), &mut poll_inboxes).await {
                 simulator.report(self.levels());
             }
@@ -270,7 +271,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
-    /// Has written what there is to write.
+    /// Passes due records to the writer, notifies the service, and starts any background work.
     fn end_turn(&mut self) -> Result<(), Error> {
         if self.is_time_to_write() {
             self.give()?;
@@ -291,7 +292,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
         if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
         {
-            // The records so far come before the reserved places.
+            // The records so far must precede the reserved positions.
             self.give()?;
             self.log
                 .prepare(&self.process, record, &durable, self.log_bytes);
@@ -308,10 +309,11 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels.empty("obsolete blobs", self.obsolete.len());
         levels.empty("replacements of the log", self.replaced_by.iter().len());
         levels.empty("waiting shrinks", self.shrinks.into());
-        // A server of a replicated log has two, and other processes have none.
+        // A server of a replicated log has two timers at rest. Other processes have none.
         levels.at_most("timers", self.process.timer_count() as u64, 2);
         let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
-        // The last writes may have arrived during a checkpoint, and no later one begins the next.
+        // The log may exceed its limit: if the last writes arrive during a checkpoint, no later
+        // write triggers the next checkpoint.
         levels.at_most(
             "bytes in the log",
             bytes,
@@ -337,7 +339,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             .min()
     }
 
-    /// Whether there are records to be written that something waits for, or that have waited for long enough themselves.
+    /// Whether an unwritten record is awaited, or lazy records have been buffered for `lazy_max`.
     fn is_time_to_write(&mut self) -> bool {
         let is_time = self.process.is_log_awaited()
             || self
@@ -350,7 +352,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         is_time
     }
 
-    /// Hands the batch to the writer, if there is anything in it, and if the blobs are durable to which it refers.
+    /// Passes a non-empty batch to the writer, once the blobs that it refers to are durable.
     fn write(&mut self) -> Result<(), Error> {
         if let Some(roster) = self.peers.as_ref().and_then(Peers::take_unsaved) {
             self.log.batch.keep_roster(self.process.me(), &roster)?;
@@ -365,7 +367,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 since: now(),
             };
             let done = move |result: Result<(), _>| {
-                // If the node has ended, nobody needs to know.
+                // Sending fails only if the node has stopped.
                 let _ = to_written.send(result.map(|()| finished));
             };
             match self.writer.write(batch, done) {
@@ -376,7 +378,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     self.batches += 1;
                     self.writer_bytes += bytes;
                 }
-                // When something is durable there is room.
+                // Retry in a later iteration. The next finished write triggers one.
                 Err(Refused::Full(batch)) => self.log.batch = batch,
                 Err(Refused::Ended) => return Err(Error::WriterPanicked),
             }
@@ -384,7 +386,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
-    /// Puts into the batch what the disk was not given, and begins a checkpoint if the log is long.
+    /// Adds the process's new records to the batch, and starts a checkpoint if the log is too long.
     fn give(&mut self) -> Result<(), Error> {
         let before = self.log.batch.bytes();
         for record in self.process.unwritten() {
@@ -416,7 +418,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
-    /// The batch with this number is durable.
+    /// Called when the batch with this number is durable.
     fn on_batch(&mut self, number: u64) {
         if self.replaced_by.take_if(|by| number >= *by).is_some() {
             let blobs = std::mem::take(&mut self.obsolete);
@@ -430,7 +432,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         }
     }
 
-    /// A blob of so many bytes is durable.
+    /// Called when a blob is durable.
     fn on_blob(&mut self, blob: BlobId, bytes: usize) {
         if !self.log.blobs.on_durable(blob) {
             return;
@@ -448,7 +450,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         }
     }
 
-    /// The next batch replaces the log by records of so many bytes, as [`Store::bytes`] counts.
+    /// Notes that the next batch replaces the log. `bytes` is the new log's size, as
+    /// [`Store::bytes`](crate::storage::Store::bytes) counts it.
     fn on_replaced(&mut self, bytes: usize) {
         self.log_bytes_max = self.settings.log_bytes_max.max(2 * bytes);
         let obsolete = self.log.blobs.keep(&self.log.referred);

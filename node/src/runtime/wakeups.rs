@@ -1,4 +1,4 @@
-//! The events for which an event loop waits between its turns. They are the same for all protocols.
+//! The events that wake the event loop. They are the same for all protocols.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -17,7 +17,7 @@ use crate::environment::{
 };
 use crate::storage::{self, BlobId, DiskSpace};
 
-/// The delay of a timer from which on the node reads its sockets before the timer fires.
+/// If a timer is overdue by more than this, the node reads its sockets before firing it.
 const OVERDUE: Duration = Duration::from_millis(20);
 
 /// A write that is durable, or the reason why one has failed.
@@ -25,20 +25,18 @@ pub(super) type Written = Result<Finished, Arc<storage::Error>>;
 
 pub(super) enum Finished {
     Batch {
-        /// The batch's number.
         number: u64,
-        /// The number of its records.
         records: usize,
-        /// Their size.
+        /// The total size of the records.
         bytes: usize,
-        /// When the writer took it.
+        /// The time at which the batch was queued.
         since: Instant,
     },
     Blob {
         blob: BlobId,
         bytes: usize,
     },
-    /// The disk has the space for which a blob has waited.
+    /// The disk now has enough space for a postponed blob.
     Space,
 }
 
@@ -49,7 +47,7 @@ pub(super) struct Wakeups {
     /// The writes that have finished, for the next turn.
     pub(super) done: Vec<Written>,
     written: UnboundedReceiver<Written>,
-    /// Reports free disk space until the node is told to stop. `None` from then on.
+    /// A future that reports when postponed writes can resume. `None` once shutdown has begun.
     running: Option<Rarely<BoxFuture<'static, ()>>>,
     /// The timer, and the time for which it is set.
     alarm: Option<(Pin<Box<Timer>>, Instant)>,
@@ -86,9 +84,8 @@ impl Wakeups {
         self.running.is_none()
     }
 
-    /// Waits for the next event, or until `deadline`. The tasks that read and write sockets run
-    /// meanwhile, even if there is an event already. Returns a simulator that requests the node's
-    /// levels instead.
+    /// Waits for the next event, or until `deadline`. Yields to the socket tasks even if an event
+    /// is ready. If a simulator requests the node's levels, returns that simulator at once.
     pub(super) async fn wait(
         &mut self,
         deadline: Option<Instant>,
@@ -124,7 +121,8 @@ impl Wakeups {
         None
     }
 
-    /// An earlier alarm stays. It causes a turn that has nothing to do, and is then set again.
+    /// Keeps an earlier alarm instead of resetting it. That alarm causes one idle iteration, and is
+    /// then set again.
     fn set_alarm(&mut self, deadline: Option<Instant>) {
         if let Some(at) = deadline
             && self.alarm.as_ref().is_none_or(|(_, set)| *set > at)

@@ -13,29 +13,30 @@ pub struct Batch(pub(super) Vec<(ProcessId, Write)>);
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Write {
     Append(Vec<u8>),
-    /// These records replace all others, which are deleted.
+    /// Replaces the log with these records, and deletes the old ones at once.
     Replace(Vec<Vec<u8>>),
-    /// These records replace all others, which stay in the store until [`Blobs::delete`](super::Blobs::delete).
+    /// Replaces the log with these records. The old ones stay in the store until
+    /// [`Blobs::delete`](super::Blobs::delete).
     Begin(Vec<Vec<u8>>),
-    /// Places for this many records.
+    /// Reserves this many positions in the log.
     Reserve(u64),
-    /// These records take the reserved places, and replace all records before them, which stay in the store likewise.
+    /// Fills the reserved positions, and replaces all earlier records as `Begin` does.
     Fill(Vec<Vec<u8>>),
-    /// The encoded roster. It is no part of the log.
+    /// The encoded roster, which is not part of the process's log.
     Roster(Vec<u8>),
 }
 
 impl Batch {
-    /// Nothing.
+    /// Creates an empty batch.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Puts a record at the end of a process's log.
+    /// Appends a record to a process's log.
     ///
     /// # Errors
     ///
-    /// If it cannot be encoded.
+    /// If the record cannot be encoded.
     pub fn append<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -46,11 +47,11 @@ impl Batch {
         Ok(())
     }
 
-    /// Puts these records in the place of a process's log: the fewest whose fold is the same.
+    /// Replaces a process's log with the fewest records that reproduce `durable`.
     ///
     /// # Errors
     ///
-    /// If one cannot be encoded.
+    /// If a record cannot be encoded.
     pub fn replace<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -62,12 +63,13 @@ impl Batch {
         Ok(())
     }
 
-    /// The same, for a log with blobs: it refers to each record for which `blob` returns one. The records that are replaced stay in the store until
-    /// [`Blobs::delete`](super::Blobs::delete), because it takes long to delete many.
+    /// Like [`Batch::replace`], but stores only a reference for each record that `blob` maps to a
+    /// blob. Deleting many records is slow, so the old ones stay in the store until
+    /// [`Blobs::delete`](super::Blobs::delete).
     ///
     /// # Errors
     ///
-    /// If one cannot be encoded.
+    /// If a record cannot be encoded.
     pub fn replace_by<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -79,17 +81,18 @@ impl Batch {
         Ok(())
     }
 
-    /// Reserves places for records at the end of a process's log, for [`Batch::fill`]. [`Batch::replace`] and [`Batch::replace_by`] remove them.
+    /// Reserves positions at the end of a process's log, for [`Batch::fill`]. [`Batch::replace`]
+    /// and [`Batch::replace_by`] cancel the reservation.
     pub fn reserve(&mut self, process: ProcessId, records: usize) {
         self.0.push((process, Write::Reserve(records as u64)));
     }
 
-    /// Puts records into the places that were reserved last. They replace all records before these places, as in [`Batch::replace_by`]. Those behind
-    /// stay as they are.
+    /// Writes records to the most recently reserved positions. They replace all earlier records, as
+    /// in [`Batch::replace_by`]. Later records are kept.
     ///
     /// # Errors
     ///
-    /// If one cannot be encoded.
+    /// If a record cannot be encoded.
     pub fn fill<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -101,13 +104,14 @@ impl Batch {
         Ok(())
     }
 
-    /// The same for a durable [checkpoint](super::Blobs::checkpoint), which takes one place.
+    /// Like [`Batch::fill`], for a durable [checkpoint](super::Blobs::checkpoint), which takes one
+    /// position.
     pub fn fill_with_checkpoint(&mut self, process: ProcessId, checkpoint: BlobId) {
         let reference = Reference::Checkpoint(checkpoint).encode();
         self.0.push((process, Write::Fill(vec![reference])));
     }
 
-    /// Stores the members of the cluster, and marks the store as one that older programs refuse.
+    /// Stores the cluster's roster. Releases without membership changes then refuse the store.
     pub(crate) fn keep_roster(
         &mut self,
         process: ProcessId,
@@ -118,19 +122,19 @@ impl Batch {
         Ok(())
     }
 
-    /// Puts this write in the place of all others of the process.
+    /// Adds a write that replaces the process's log.
     fn put_in_place(&mut self, process: ProcessId, write: Write) {
-        // What the process has written in this batch goes with the rest.
+        // The process's earlier records in this batch are replaced too.
         (self.0).retain(|(writer, write)| *writer != process || matches!(write, Write::Roster(_)));
         self.0.push((process, write));
     }
 
-    /// Puts what another has behind what this has.
+    /// Appends the writes of another batch.
     pub fn extend(&mut self, other: Self) {
         self.0.extend(other.0);
     }
 
-    /// How many bytes the records in it have.
+    /// The total size of the batch's records, in bytes.
     pub fn bytes(&self) -> usize {
         let bytes = |write: &Write| match write {
             Write::Append(record) => record.len(),
@@ -142,13 +146,13 @@ impl Batch {
         self.0.iter().map(|(_, write)| bytes(write)).sum()
     }
 
-    /// Whether nothing is written.
+    /// Whether the batch contains no writes.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 }
 
-/// Encodes records, or refers to those for which `blob` returns a blob.
+/// Encodes records. A record that `blob` maps to a blob is encoded as a reference.
 fn encode_with_blobs<R: Serialize>(
     records: &[R],
     mut blob: impl FnMut(&R) -> Option<BlobId>,

@@ -1,7 +1,7 @@
 //! Converts a store to or from format 4.
 //!
-//! One transaction changes the format, so a crash leaves a whole store in either format. A store of
-//! format 2 or 3 ignores a log file that such a crash has left.
+//! One transaction changes the format, so a crash leaves a valid store in either format. A store of
+//! format 2 or 3 ignores a leftover log file.
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ use super::tables::{
 use super::{Error, LOG_FILE_NAME, Store, directory};
 use crate::environment::{Access, file_system};
 
-/// The format of a store before and after a conversion. Both are equal if it needed none.
+/// The format of a store before and after a conversion. They are equal if nothing was converted.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Conversion {
@@ -69,7 +69,8 @@ impl Store {
                 let format = roster.map_or(FORMAT, |_| FORMAT_WITH_ROSTER);
                 tables::commit_twice(&engine.database, |transaction| {
                     transaction.open_table(IDENTITY)?.remove(LOG_KEY)?;
-                    // The mark counts the log's bytes. A new run keeps the store ahead of it.
+                    // The high-water mark counts the log file's bytes. Incrementing the run count
+                    // keeps the store ahead of the mark without them.
                     tables::put_number(transaction, OPENED_KEY, store.opened + 1)?;
                     tables::put_number(transaction, FORMAT_KEY, format)
                 })?;

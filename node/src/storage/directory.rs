@@ -1,4 +1,7 @@
 //! The files of a store, and their directory.
+//!
+//! A new store has a temporary name until it is complete, so an interrupted creation can safely be
+//! repeated.
 
 use std::io;
 use std::path::Path;
@@ -13,13 +16,13 @@ pub const FILE_NAME: &str = "quorate.redb";
 pub const LOG_FILE_NAME: &str = "quorate.wal";
 /// The name of the file with the store's high-water mark. See [`Error::LostCommit`].
 pub const MARK_FILE_NAME: &str = "quorate.mark";
-/// The name of the file until the store is complete.
+/// The temporary name of the tables' file while the store is being created.
 const UNFINISHED: &str = "quorate.redb.unfinished";
 /// The copies of its configuration that a node keeps beside its store. They contain no data.
 const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 
-/// The file of a store that is being made. What was left of an attempt that came to no end is overwritten: nothing was ever
-/// promised on it.
+/// Creates the file for a new store's tables. A file left by an interrupted creation is
+/// overwritten, because it holds no acknowledged data.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     let names = file_system().prepare_directory(directory)?;
     // A log file without the unfinished tables may belong to a node that has run.
@@ -67,7 +70,7 @@ pub(super) fn abandon(directory: &Path) -> Result<(), Error> {
     Ok(file_system().remove(&directory.join(UNFINISHED))?)
 }
 
-/// Gives the tables their name, once that of the log file is durable.
+/// Renames the tables' file to its final name, after the log file's directory entry is durable.
 pub(super) fn finish(directory: &Path) -> Result<(), Error> {
     file_system().sync_directory(directory)?;
     Ok(file_system().rename(&directory.join(UNFINISHED), &directory.join(FILE_NAME))?)

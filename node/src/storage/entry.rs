@@ -11,7 +11,7 @@ use super::{Batch, Write, record};
 /// One change of a store. Its encoding is part of store format 4.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Entry {
-    /// A record, or a reserved place.
+    /// A record, or a reserved position.
     Record {
         process: u16,
         number: u64,
@@ -30,7 +30,7 @@ pub(super) enum Entry {
 pub(super) struct Begin {
     /// The number of the first record.
     pub(super) first: u64,
-    /// The records that fill the reserved places, from `first` on.
+    /// The records that fill the reserved positions, starting at `first`.
     pub(super) head: Vec<Bytes>,
 }
 

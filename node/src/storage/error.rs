@@ -1,4 +1,4 @@
-//! What may be wrong with a store, and what to do.
+//! Storage errors.
 
 use std::io;
 
@@ -7,11 +7,11 @@ use super::{Identity, VERSION};
 use quorate::protocol::ProcessId;
 use thiserror::Error;
 
-/// Why a store is not opened, or nothing is written. Where there is a cause, the text has it.
+/// An error in opening, reading or writing a store. The message includes the underlying cause.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// A new node's store would be where there is something already.
+    /// The directory or disk for a new store is not empty.
     #[error(
         "the directory is not empty: a new node needs an empty directory, and an existing node \
          starts without --new"
@@ -26,7 +26,7 @@ pub enum Error {
          node, and otherwise use its original directory"
     )]
     Unfinished,
-    /// It is another's.
+    /// The store belongs to another node, cluster or protocol.
     #[error("the data belongs to node {} of cluster {:?} ({}), not to node {} of cluster {:?} ({}): \
          use this node's own directory",
                 .found.node,
@@ -41,7 +41,7 @@ pub enum Error {
         /// The identity of the node that was to start.
         expected: Identity,
     },
-    /// The cluster's file names another store for the node.
+    /// The cluster file lists a different store for the node.
     #[error(
         "this is not the store that the cluster file lists for node {}: use the node's original \
          directory. If that is lost, leave the node out, because it could help elect a leader \
@@ -53,25 +53,25 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
-    /// The cluster's file names other stores than when the node first ran.
+    /// The stores in the cluster file have changed since the node first ran.
     #[error(
         "the cluster file lists different `disks` than when this node first ran: restore the \
          original file"
     )]
     OtherDisks,
-    /// A setting that safety depends on differs from the one that the store has kept.
+    /// A setting on which safety depends differs from its stored value.
     #[error(
         "this data belongs to a cluster with {setting} = {kept}, not {given}: undo the change, because it could lose acknowledged writes or weaken consistency"
     )]
     OtherSetting {
         /// The name of the setting.
         setting: String,
-        /// The value that the store has kept.
+        /// The stored value.
         kept: String,
-        /// The value that contradicts it.
+        /// The configured value.
         given: String,
     },
-    /// Another version has laid it out.
+    /// The store has an unsupported format.
     #[error(
         "the store has format {found}, but this program supports only {FORMAT} to \
          {FORMAT_WITH_LOG}: run the version that wrote it"
@@ -86,36 +86,36 @@ pub enum Error {
          convert it with `Store::remove_log_file`"
     )]
     NeedsLog,
-    /// Another version has written a record.
+    /// A record has an unsupported version.
     #[error(
         "record {number} of process {process:?} has version {found}, but this program supports \
          only {VERSION}: run the version that wrote it"
     )]
     Version {
-        /// The process whose record it is.
+        /// The process that wrote the record.
         process: ProcessId,
-        /// The number of the record among those of its process.
+        /// The record's number in the process's log.
         number: u64,
         /// The version of the record.
         found: u8,
     },
-    /// A record is not what this version writes.
+    /// A record cannot be decoded.
     #[error("record {number} of process {process:?} cannot be read")]
     Unreadable {
-        /// The process whose record it is.
+        /// The process that wrote the record.
         process: ProcessId,
-        /// The number of the record among those of its process.
+        /// The record's number in the process's log.
         number: u64,
     },
-    /// A record, or a piece of it, is not there, though a later one is.
+    /// A record is missing or incomplete, although later records exist.
     #[error(
         "record {number} of process {process:?} is missing or incomplete, although later records \
          exist"
     )]
     Missing {
-        /// The process whose record it is.
+        /// The process that wrote the record.
         process: ProcessId,
-        /// The number of the record among those of its process.
+        /// The record's number in the process's log.
         number: u64,
     },
     /// Durable data is missing or damaged.
@@ -131,7 +131,7 @@ pub enum Error {
     /// A file of an open store is no longer in its directory.
     #[error("a file of the store was removed, moved or replaced while the node was running")]
     Removed,
-    /// The disk has less free space than is to be preallocated.
+    /// The disk has too little free space for the preallocation.
     #[error(
         "cannot preallocate {room} bytes, because the disk has only {free} free: free some space, \
          or preallocate less"
@@ -142,22 +142,22 @@ pub enum Error {
         /// The free bytes.
         free: u64,
     },
-    /// Somebody else has opened it.
+    /// The store is already open.
     #[error("the store is in use: stop the process that has it open, or use another directory")]
     InUse,
-    /// It cannot be read or written.
+    /// An I/O operation failed.
     #[error("{}", disk_failure(.0))]
     Disk(io::Error),
-    /// Something could not be written before.
+    /// The store accepts no writes, because an earlier write failed.
     #[error("the store accepts no writes after a failed write: restart the node")]
     Stopped,
     /// The store was [opened read-only](super::Store::open_read_only).
     #[error("the store was opened read-only: open it with `Store::open` to write to it")]
     ReadOnly,
-    /// The code of a protocol has panicked while its records were folded or encoded.
+    /// The protocol's code panicked while its records were being replayed or encoded.
     #[error("the thread that writes snapshots and checkpoints has panicked: this is a bug")]
     Panicked,
-    /// A record has no encoding.
+    /// A record cannot be encoded.
     #[error("a record cannot be encoded: {0}")]
     NotEncoded(postcard::Error),
     /// The storage engine has failed.
@@ -196,7 +196,7 @@ fn disk_failure(error: &io::Error) -> String {
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
         match error.kind() {
-            // So redb tells that a file is none of its own.
+            // redb reports this for a file that is not a redb database.
             io::ErrorKind::InvalidData => Self::Damaged(error.to_string()),
             io::ErrorKind::UnexpectedEof => Self::Damaged("the file is truncated".to_owned()),
             _ => Self::Disk(error),

@@ -1,4 +1,4 @@
-//! A disk in memory that forgets what was not synced, fills up, and fails when told to: for tests.
+//! An in-memory disk with fault injection, for tests.
 
 use std::fmt::{self, Debug};
 use std::io;
@@ -11,20 +11,21 @@ const SECTOR: usize = 512;
 /// The bytes that the page cache evicts together.
 const PAGE: usize = 4096;
 
-/// A disk in memory. What was written and not synced is there until [`ForgetfulDisk::crash`]; then any of it may be gone.
+/// An in-memory disk. Unsynced writes are readable, but [`ForgetfulDisk::crash`] may lose or tear
+/// any of them.
 ///
-/// Clones are the same disk.
+/// Clones share the same contents.
 #[derive(Clone)]
 pub struct ForgetfulDisk(Arc<Mutex<Contents>>);
 
 /// The fate of a write that was not synced before a crash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Survives {
-    /// It is on disk all the same.
+    /// The whole write survives.
     Whole,
-    /// So many of its bytes are, or all if there are fewer.
+    /// The write is torn: at most this many of its first bytes survive.
     Prefix(usize),
-    /// It is gone.
+    /// The write is lost.
     Not,
 }
 
@@ -45,7 +46,7 @@ struct Contents {
     operations_left: Option<usize>,
     /// How many more syncs succeed.
     syncs_left: Option<usize>,
-    /// How many bytes there is room for.
+    /// The disk's capacity in bytes. `None` means no limit.
     room: Option<u64>,
     operations: usize,
     syncs: usize,
@@ -91,7 +92,7 @@ impl ForgetfulDisk {
         Self::default()
     }
 
-    /// A disk that holds this, durably.
+    /// Creates a disk with these durable contents.
     pub fn of(bytes: Vec<u8>) -> Self {
         Self(Arc::new(Mutex::new(Contents {
             now: bytes.clone(),
@@ -106,31 +107,31 @@ impl ForgetfulDisk {
     }
 
     fn contents(&self) -> MutexGuard<'_, Contents> {
-        // Whoever panicked did so between operations.
+        // A panic can occur only between operations, so the contents are consistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Fails every operation after so many more: as if the power were off.
+    /// Simulates a power cut: after this many further writes, resizes or syncs, all of them fail.
     pub fn fail_after(&self, operations: usize) {
         self.contents().operations_left = Some(operations);
     }
 
-    /// Fails every sync after so many more.
+    /// Lets this many further syncs succeed, and fails all later ones.
     pub fn fail_syncs_after(&self, syncs: usize) {
         self.contents().syncs_left = Some(syncs);
     }
 
-    /// Has room for so many bytes from now on.
+    /// Limits the disk's capacity to this many bytes.
     pub fn fill_up_at(&self, bytes: u64) {
         self.contents().room = Some(bytes);
     }
 
-    /// How many operations there were.
+    /// The number of writes, resizes and syncs attempted so far.
     pub fn operations(&self) -> usize {
         self.contents().operations
     }
 
-    /// How many syncs there were.
+    /// The number of successful syncs so far.
     pub fn syncs(&self) -> usize {
         self.contents().syncs
     }
@@ -164,7 +165,7 @@ impl ForgetfulDisk {
                 }
                 offset += sector.len() as u64;
             }
-            // The file system keeps the length apart from the data.
+            // The file's length is metadata, so it grows even if the sectors are lost.
             unsynced.push(Operation::Write(offset, Vec::new()));
         }
     }
@@ -182,8 +183,9 @@ impl ForgetfulDisk {
         }
     }
 
-    /// The disk after a crash: all that was synced, and of each later operation, by its number, what survives. A change of the
-    /// length survives if any of it does.
+    /// Returns the disk as it would be after a crash. Synced data always survives. `survives` is
+    /// called with the index of each unsynced operation, and decides its fate. A resize is atomic,
+    /// so only [`Survives::Not`] loses it.
     pub fn crash(&self, mut survives: impl FnMut(usize) -> Survives) -> Self {
         let contents = self.contents();
         let mut bytes = contents.synced.clone();
@@ -222,7 +224,7 @@ impl Contents {
     }
 }
 
-/// One of so many; none is left when there are no more.
+/// Counts down the operations that may still succeed. `None` means no limit.
 fn take(left: &mut Option<usize>, otherwise: &str) -> io::Result<()> {
     match left {
         None => Ok(()),

@@ -1,4 +1,7 @@
 //! Detects that a file of an open store was removed or truncated, and remembers any damage.
+//!
+//! Writes to a removed or truncated file still succeed. The store therefore compares its files'
+//! inodes and lengths with the directory before each acknowledgement.
 
 use std::io;
 use std::ops::Bound;
@@ -14,7 +17,7 @@ use crate::environment::{file_system, sleep};
 /// The time between two checks of a store that is not being written.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// The length that the store has given a file. It is locked for writing while the length changes.
+/// The expected length of a file. The write lock is held while the file is resized.
 type Length = Arc<RwLock<u64>>;
 
 /// Reports whether an open store is intact.
@@ -54,7 +57,7 @@ impl Integrity {
         })
     }
 
-    /// Requires from now on that the store's files stay in this directory, and stay whole.
+    /// Starts checking that the store's files stay in this directory and are not truncated.
     pub(super) fn watch_files(&mut self, directory: &Path, has_log: bool) -> io::Result<()> {
         let log = has_log.then_some((LOG_FILE_NAME, &self.log));
         for (name, length) in [(FILE_NAME, &self.tables)].into_iter().chain(log) {
@@ -87,7 +90,7 @@ impl Integrity {
         self.report(format!("{name} is truncated"))
     }
 
-    /// Fails if damage was found, or if a restart would not find the open files whole.
+    /// Fails if damage was found, or if an open file was removed, replaced or truncated.
     pub(crate) fn check(&self) -> Result<(), Error> {
         if let Some(damage) = self.damage.get() {
             return Err(Error::Damaged(damage.clone()));
@@ -101,7 +104,7 @@ impl Integrity {
     }
 
     fn is_in_place(&self, file: &NamedFile) -> io::Result<bool> {
-        // A thread that is changing the length has checked it, and may keep the lock for long.
+        // Do not wait for the lock: a resize can be slow, and checks the length itself.
         let expected = file.length.try_read();
         let (id, length) = file_system().file_id_and_length(&file.path)?;
         match expected {
@@ -150,7 +153,8 @@ struct WatchedDisk {
 }
 
 impl WatchedDisk {
-    /// Performs a change that gives the file this length, and that would thus hide a truncation.
+    /// Runs an operation that resizes the file. Checks for truncation first, because the operation
+    /// would hide it.
     fn resize(&self, to: u64, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
         let mut length = self.length.write().unwrap_or_else(PoisonError::into_inner);
         if self.disk.len()? < *length {

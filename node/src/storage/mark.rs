@@ -4,8 +4,8 @@
 //! both. The mark is written after each sync, before the batch is acknowledged. A store
 //! that is behind its mark has therefore lost a commit that was complete.
 //!
-//! The mark is never synced. After a power cut it may be stale, torn or missing, and then it
-//! refuses nothing. It is never ahead of an intact store.
+//! The mark is never synced. After a power cut it may be stale, torn or missing, and may then miss
+//! a lost commit. It is never ahead of an intact store, so it raises no false alarm.
 //!
 //! The file holds three little-endian `u64`: the two fields of [`Progress`], and their XXH3 hash,
 //! which is seeded with the hash of the store's incarnation.
@@ -26,7 +26,7 @@ const BYTES: usize = 3 * size_of::<u64>();
 /// The position of a store in its history. Later positions compare greater.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Progress {
-    /// How often the store has been opened. Programs that write no mark also count this.
+    /// The number of times the store has been opened. Releases without a mark also increment it.
     pub(super) opened: u64,
     /// The number of records ever written, including those that have been replaced. Format 4 adds
     /// the position of the log's end.
@@ -37,7 +37,7 @@ pub(super) struct Progress {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Gap {
-    /// The store lacks this many of the node's starts, and all that was written after them.
+    /// The store is this many starts of the node behind, and lacks everything written since.
     Starts(u64),
     /// A store of format 2 or 3 lacks this many records.
     Records(u64),
@@ -124,7 +124,7 @@ pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Op
     if let Err(error) = file.and_then(|file| file.read(0, &mut bytes)) {
         return match error.kind() {
             NotFound | UnexpectedEof | PermissionDenied | IsADirectory => Ok(None),
-            // The start would overwrite a mark that may be ahead.
+            // Ignoring the error would overwrite a mark that may be ahead of the store.
             kind => Err(io::Error::new(kind, format!("{MARK_FILE_NAME}: {error}"))),
         };
     }

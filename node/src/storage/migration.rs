@@ -16,7 +16,7 @@ const VERSION: u8 = 1;
 #[derive(Debug)]
 pub struct Version1Log {
     process: ProcessId,
-    /// Each with its number. There is at least one.
+    /// The number and the bytes of each record. Never empty.
     records: Vec<(u64, Vec<u8>)>,
 }
 

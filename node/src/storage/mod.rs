@@ -1,27 +1,39 @@
-//! Storage: what processes have written is read back after a crash.
+//! Durable storage for the records of a node's processes.
 //!
-//! A [`Store`] is the disk of one node. All processes of the node share it, each with a log of its own; a [`Batch`] of what
-//! they write is one atomic write, and one sync. What was written is durable when [`Store::write`] returns, and then it
-//! is all there or, if the power fails before, none of it is. A [`Writer`] makes one batch of all that many ask it to write
-//! while it syncs: group commit.
+//! A [`Store`] holds a separate log for each process of one node. A [`Batch`] of records is written
+//! atomically with one sync, and is durable when [`Store::write`] returns. A [`Writer`] adds group
+//! commit: it merges the batches that arrive during a sync.
 //!
-//! What a process reads back is its records in the order in which it wrote them; their fold
-//! ([`DiskState::apply`]) is what it starts with. When its log has grown long, it is replaced by the fewest records of the
-//! same fold ([`DiskState::records`]): a [checkpoint](Blobs::checkpoint).
+//! After a crash, a process recovers its state by replaying its records in order
+//! ([`DiskState::apply`]). A [checkpoint](Blobs::checkpoint) bounds the log by replacing it with
+//! the fewest records that give the same state ([`DiskState::records`]).
 //!
-//! # What is refused
+//! # Identity
 //!
-//! A store belongs to one node of one cluster, which runs one protocol: its [`Identity`]. A node that finds another's is
-//! not started on it, nor on an empty one, unless it is new: a member that has forgotten what it promised is as bad
-//! as one that lies. An identity is not enough where a disk was replaced, for the new one has the same. So each store has an
-//! [`Incarnation`] as well, and a node keeps those of all nodes ([`Store::keep_disks`]).
+//! A store belongs to one node, cluster and protocol: its [`Identity`]. A node refuses a store with
+//! another identity. An existing node must not rejoin with an empty store, because it has lost its
+//! votes and promises. A recreated store would have the same identity, so each store also has a
+//! random [`Incarnation`]. Every node records the incarnations of all nodes
+//! ([`Store::keep_disks`]).
 //!
-//! A store also keeps the cluster's [`FixedSettings`], and refuses other values.
+//! A store also records the cluster's [`FixedSettings`], and refuses other values. Unknown formats
+//! and record versions are refused too. Records of version 1 are [migrated](Store::migrate).
 //!
-//! Damage is detected when the store is opened, and whenever a page is read later. Versions that are not known are refused too: see
-//! [`Error`]. Records of version 1 are [migrated](Store::migrate). After an error nothing more is written: a sync that
-//! has failed says nothing about what is on disk, and to try it again says no more. The next start
-//! therefore writes again whatever such a sync may have left only in the page cache.
+//! # Faults
+//!
+//! After a power cut, the store recovers a prefix of its log that includes every record reported
+//! durable. After corruption, it refuses the files or returns the same records. It verifies
+//! checksums on opening and on every later read from the disk. `docs/operating/operating.md` lists
+//! the faults that remain undetected.
+//!
+//! After a failed sync, the store stops writing, because a retry cannot reveal what reached the
+//! disk. The next start rewrites the data that such a sync may have left only in the page cache.
+//!
+//! Like those of PostgreSQL and etcd, the log assumes that a power cut does not damage the old
+//! bytes of a sector to which new bytes are appended.
+//!
+//! `tests/nodes/storage.rs` cuts the power after every operation, and lets any unsynced data
+//! survive, whole or torn. `tests/nodes/failed_syncs.rs` fails each sync in turn.
 //!
 //! # On disk
 //!
@@ -36,6 +48,13 @@
 //!
 //! A new store can preallocate space. A sync then allocates no blocks, and a disk that is too small
 //! is noticed at once.
+//!
+//! # Why a custom log
+//!
+//! A redb commit issues about ten writes, so format 4 uses redb only for data that changes rarely.
+//! No log library that we examined has both a replaceable disk and the rule "refuse, or return the
+//! same records". `fjall`, `raft-log` and `okaywal` cannot use a simulated disk, and `raft-engine`
+//! has 67 dependencies.
 //!
 //! [postcard]: https://docs.rs/postcard
 
@@ -97,10 +116,11 @@ pub use space::{DiskSpace, free_bytes};
 pub(crate) use stall::Stall;
 pub use writer::{Refused, Writer};
 
-/// The bytes in one sync of a bulk write. Syncs of other nodes on the same disk wait for them.
+/// The bytes that a bulk write may leave unsynced. A larger sync would delay other nodes on the
+/// same disk.
 const UNSYNCED_MAX: Tunable = Tunable::new("bytes in a bulk sync", 1 << 12, 2 << 20);
 
-/// A record, and its blob if it is one.
+/// A record, with the id of its blob if it is stored as a blob.
 pub type ReadRecord<P> = (RecordOf<P>, Option<BlobId>);
 
 /// The owner of a store.
@@ -108,7 +128,7 @@ pub type ReadRecord<P> = (RecordOf<P>, Option<BlobId>);
 pub struct Identity {
     /// The cluster's name.
     pub cluster: String,
-    /// The node's number in it.
+    /// The node's id in the cluster.
     pub node: u64,
     /// The protocol that the node's processes run.
     pub protocol: String,
@@ -117,18 +137,18 @@ pub struct Identity {
 /// The condition in which a store was found when it was opened.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Recovery {
-    /// Whether it had not been closed ([`Store::close`]): of what was being written then nothing is left, or all. It
-    /// was reported durable to nobody.
+    /// Whether the last run ended without [`Store::close`]. A batch that was being written is then
+    /// either complete or absent, and was never reported durable.
     pub was_interrupted: bool,
-    /// How many records there are, of all processes. A checkpoint counts as one.
+    /// The number of records of all processes. A checkpoint counts as one.
     pub records: u64,
 }
 
-/// The size of the fewest records that hold this, in bytes, without those that are blobs of their own.
+/// The encoded size of [`DiskState::records`] in bytes, excluding records that are stored as blobs.
 ///
 /// # Errors
 ///
-/// If one has no encoding.
+/// If a record cannot be encoded.
 pub fn size<D: DiskState>(
     durable: &D,
     is_blob: impl Fn(&D::Record) -> bool,
@@ -138,7 +158,7 @@ pub fn size<D: DiskState>(
     in_log.map(record::size).sum()
 }
 
-/// The disk of a node.
+/// A node's durable storage.
 #[derive(Debug)]
 pub struct Store {
     engine: Arc<RwLock<Engine>>,
@@ -148,7 +168,7 @@ pub struct Store {
     numbering: Numbering,
     /// The number of the next blob.
     next_blob: u64,
-    /// The blobs to which no log refers: earlier runs have not deleted them. [`Blobs`] do.
+    /// Unreferenced blobs left by earlier runs. [`Blobs`] deletes them when it starts.
     obsolete: Vec<BlobId>,
     /// The checkpoints of earlier runs to which a log refers.
     checkpoints: Vec<BlobId>,
@@ -182,26 +202,28 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If it cannot be read.
+    /// If the store cannot be read.
     pub fn incarnation(&self) -> Result<Incarnation, Error> {
         let incarnation = self.read_identity(INCARNATION_KEY)?;
         incarnation.ok_or_else(|| tables::unreadable(INCARNATION_KEY))
     }
 
-    /// The stores of all nodes, as they were when the node first ran; `None` before.
+    /// The incarnations of all nodes' stores, or `None` before [`Store::keep_disks`] has recorded
+    /// them.
     ///
     /// # Errors
     ///
-    /// If they cannot be read.
+    /// If the store cannot be read.
     pub fn disks(&self) -> Result<Option<Disks>, Error> {
         self.read_identity(DISKS_KEY)
     }
 
-    /// Keeps the stores of all nodes, of which this is that of the node `me`.
+    /// Records the incarnations of all nodes' stores. `me` is the node that owns this store.
     ///
     /// # Errors
     ///
-    /// If this is another store, or the node has run with others before.
+    /// If `disks` lists another store for `me`, differs from the recorded incarnations, or cannot
+    /// be written.
     pub fn keep_disks(&self, me: ProcessId, disks: &Disks) -> Result<(), Error> {
         if disks.get(&me) != Some(&self.incarnation()?) {
             return Err(Error::Replaced { node: me });
@@ -221,7 +243,7 @@ impl Store {
         tables::get(&shared(&self.engine).database, key)
     }
 
-    /// How often the store was opened since it was created: more than in all earlier runs of the node.
+    /// The number of times the store has been opened. It increases with each run of the node.
     pub fn opened(&self) -> u64 {
         self.opened
     }
@@ -230,17 +252,17 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If it cannot be read, or was not written by this version.
+    /// If a record cannot be read, or has an unsupported version.
     pub fn read<P: Protocol>(&self, process: ProcessId) -> Result<Vec<RecordOf<P>>, Error> {
         let records = self.read_log::<P>(process)?.into_iter();
         Ok(records.map(|(record, _)| record).collect())
     }
 
-    /// The records of a process, in order, each with its blob if it is one.
+    /// Like [`Store::read`], but also returns the blob id of each record that is stored as a blob.
     ///
     /// # Errors
     ///
-    /// If it cannot be read, or was not written by this version.
+    /// If a record cannot be read, or has an unsupported version.
     pub fn read_log<P: Protocol>(&self, process: ProcessId) -> Result<Vec<ReadRecord<P>>, Error> {
         let mut records = Vec::new();
         Reader::new(&shared(&self.engine), process)?.visit(|record, blob| {
@@ -250,11 +272,11 @@ impl Store {
         Ok(records)
     }
 
-    /// The size of a process's records, in bytes: with those in a checkpoint, and without those that are blobs of their own.
+    /// The size of a process's log in bytes, including its checkpoint but excluding other blobs.
     ///
     /// # Errors
     ///
-    /// If it cannot be read.
+    /// If the store cannot be read.
     pub fn bytes(&self, process: ProcessId) -> Result<usize, Error> {
         Reader::new(&shared(&self.engine), process)?.bytes()
     }
@@ -263,14 +285,15 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If it could not be written: then nobody knows whether it is durable, and nothing more is written.
+    /// If the write fails. The batch may or may not be durable, and the store refuses all further
+    /// writes.
     pub fn write(&mut self, batch: Batch) -> Result<(), Error> {
         self.check_writable()?;
         if self.has_failed {
             return Err(Error::Stopped);
         }
         let committed = self.commit(batch);
-        // After the sync: a file that was removed meanwhile has not kept the batch.
+        // Check after the sync, because the batch is lost if a file was removed during the write.
         let written = self.integrity.check().and(committed);
         self.has_failed = written.is_err();
         let progress = self.progress();
@@ -280,11 +303,11 @@ impl Store {
         written
     }
 
-    /// Notes that it was not interrupted.
+    /// Closes the store, and records a clean shutdown.
     ///
     /// # Errors
     ///
-    /// If it could not be written, now or before.
+    /// If this write or an earlier one has failed.
     pub fn close(self) -> Result<(), Error> {
         if self.has_failed {
             return Err(Error::Stopped);

@@ -38,7 +38,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If there is something in the directory, or it cannot be written.
+    /// If the directory is not empty, or cannot be written.
     pub fn create(directory: &Path, identity: &Identity, room: u64) -> Result<Self, Error> {
         let disk = directory::create(directory)?;
         let log = || {
@@ -64,7 +64,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If there is something on the disk, or it cannot be written.
+    /// If the disk is not empty, or cannot be written.
     pub fn create_on(disk: impl Disk, identity: &Identity, room: u64) -> Result<Self, Error> {
         Self::initialise(Box::new(disk), || Ok(None), identity, room)
     }
@@ -73,7 +73,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If there is something on a disk, or it cannot be written.
+    /// If a disk is not empty, or cannot be written.
     pub fn create_on_disks(
         tables: impl Disk,
         log: impl Disk,
@@ -116,7 +116,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If there is none, or it is another's, or it is damaged, or in use.
+    /// If the store is missing, damaged or in use, or has another identity.
     pub fn open(directory: &Path, identity: &Identity) -> Result<(Self, Recovery), Error> {
         Self::open_in(directory, Access::Write, Some(identity))
     }
@@ -143,7 +143,7 @@ impl Store {
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load_from(directory, access, identity)?;
-        // Before this run is counted, so that the next attempt is refused too.
+        // Check before counting this run. Otherwise the next attempt could pass the check.
         if store.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
@@ -184,12 +184,11 @@ impl Store {
         Self::load(directory::open(directory, access)?, log, access, identity)
     }
 
-    /// Opens the store of a node that has run before, on its one disk.
+    /// Opens an existing store that was created by [`Store::create_on`].
     ///
     /// # Errors
     ///
-    /// If there is none, or it is another's, or it is damaged, or in use. [`Error::NeedsLog`] if it
-    /// has format 4.
+    /// As for [`Store::open`], or [`Error::NeedsLog`] if the store has format 4.
     pub fn open_on(disk: impl Disk, identity: &Identity) -> Result<(Self, Recovery), Error> {
         let log = || Err(Error::NeedsLog);
         let (mut store, records) = Self::load(Box::new(disk), log, Access::Write, Some(identity))?;
@@ -201,7 +200,7 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If there is none, or it is another's, or it is damaged, or in use.
+    /// If the store is missing, damaged or in use, or has another identity.
     pub fn open_on_disks(
         tables: impl Disk,
         log: impl Disk,
@@ -225,7 +224,7 @@ impl Store {
             return Err(Error::Empty);
         }
         let mut builder = builder();
-        // Otherwise redb would trust a file that was closed.
+        // Otherwise redb would not verify a file that was closed cleanly.
         builder.set_check_integrity_on_open(true);
         let (disk, integrity) = VerifiedDisk::new(disk, access);
         let database = builder.create_with_backend(disk)?;
@@ -253,7 +252,7 @@ impl Store {
             referred.extend(Reference::decode(bytes));
             Ok(())
         })?;
-        // A log may have been replaced by no records.
+        // A log may have been replaced by an empty one.
         for (process, begin) in &contents.begins {
             numbering.next.entry(*process).or_insert(begin.first);
         }
@@ -285,7 +284,7 @@ impl Store {
         let has = |key: &str| Ok::<_, Error>(tables::get_bytes(&engine.database, key)?.is_some());
         let (was_closed, has_incarnation) = (has(CLOSED_KEY)?, has(INCARNATION_KEY)?);
         engine.save(|transaction| {
-            // A store of an earlier version has none.
+            // Stores from earlier releases have no incarnation.
             if !has_incarnation {
                 tables::put(transaction, INCARNATION_KEY, &draw_incarnation())?;
             }
@@ -305,11 +304,13 @@ impl Store {
         let mut mark = Mark::new(directory, &self.incarnation()?);
         mark.write(self.progress());
         self.mark = Some(mark);
-        // Root may have created either file. The store works without a mark, and has its log open.
+        // Root may have created either file. Errors are ignored, because the mark is optional and
+        // the log file is already open.
         for name in [MARK_FILE_NAME, LOG_FILE_NAME] {
             let _ = directory::share(directory, name);
         }
-        // At every start, because the process that named the file may have ended before this sync.
+        // Sync at every start, because an earlier run may have crashed between its rename and this
+        // sync.
         Ok(file_system().sync_directory(directory)?)
     }
 }

@@ -23,7 +23,7 @@ type BytesVisitor<'a> = dyn FnMut(u64, &[u8]) -> Result<(), Error> + 'a;
 pub(super) struct Contents<'a> {
     transaction: ReadTransaction,
     log: Option<View<'a>>,
-    /// For each process whose log has been replaced.
+    /// The start of each log that has been replaced, by process.
     pub(super) begins: BTreeMap<u16, Begin>,
 }
 
@@ -95,7 +95,7 @@ impl<'a> Contents<'a> {
         Ok(())
     }
 
-    /// The number of the place that a process has reserved last.
+    /// The position that a process has reserved most recently.
     fn last_reserved(&self, process: u16) -> Result<Option<u64>, Error> {
         let mut last = None;
         self.visit_log_file(process..=process, &mut |_, number, bytes| {
@@ -144,13 +144,14 @@ impl<'a> Reader<'a> {
         Ok(first.and_then(|(_, bytes)| bytes.value().first().copied()))
     }
 
-    /// The part of the log before the place that was reserved last, if there is such a place.
+    /// The part of the log before the latest reservation, or `None` if there is no reservation.
     pub(super) fn before_reserved(self) -> Result<Option<Self>, Error> {
         let end = self.contents.last_reserved(self.process.0)?;
         Ok(end.map(|end| Self { end, ..self }))
     }
 
-    /// Visits the records in order, each with its blob if it is one. Stops at the first error.
+    /// Visits the records in order, with the ids of those stored as blobs. Stops at the first
+    /// error.
     pub(super) fn visit<R: DeserializeOwned>(
         &self,
         mut visit: impl FnMut(R, Option<BlobId>) -> Result<(), Error>,

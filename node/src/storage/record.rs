@@ -1,4 +1,4 @@
-//! Records as bytes: a version, and the encoding.
+//! The encoding of a record: a version byte, followed by postcard data.
 
 use std::io;
 
@@ -13,13 +13,13 @@ use quorate::protocol::ProcessId;
 /// other versions are refused. A new version needs a migration and fixtures in `tests/fixtures`.
 pub const VERSION: u8 = 3;
 
-/// The version of a record that is a blob: its bytes are the blob's number.
+/// The version byte of a reference to a blob with one record. The blob's id follows.
 const BLOB: u8 = 0;
 
-/// The bytes in the place of a record that is reserved ([`Batch::reserve`](super::Batch::reserve)): a version of its own.
+/// The placeholder for a [reserved](super::Batch::reserve) position: just a special version byte.
 pub(super) const RESERVED: &[u8] = &[u8::MAX];
 
-/// The version of a checkpoint: its bytes are the number of a blob that is a list of records.
+/// The version byte of a reference to a checkpoint. The blob's id follows.
 const CHECKPOINT: u8 = u8::MAX - 1;
 
 /// A reference to a blob, in the place of a record.
@@ -45,7 +45,7 @@ impl Reference {
         [&[version][..], &self.blob().to_bytes()].concat()
     }
 
-    /// The reference in these bytes, if they are one.
+    /// Returns `None` if the bytes are not a reference.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         match bytes.split_first()? {
             (&BLOB, blob) => BlobId::from_bytes(blob).map(Self::Record),
@@ -55,25 +55,23 @@ impl Reference {
     }
 }
 
-/// Writes the bytes of a record.
 pub(super) fn write<R: Serialize>(record: &R, mut writer: impl io::Write) -> Result<(), Error> {
     writer.write_all(&[VERSION])?;
     let written = postcard::to_io(record, writer);
     written.map(|_| ()).map_err(Error::NotEncoded)
 }
 
-/// The bytes of a record.
 pub(super) fn encode<R: Serialize>(record: &R) -> Result<Vec<u8>, Error> {
     postcard::to_extend(record, vec![VERSION]).map_err(Error::NotEncoded)
 }
 
-/// The number of those bytes.
+/// The size of an encoded record in bytes, including its version byte.
 pub(super) fn size<R: Serialize>(record: &R) -> Result<usize, Error> {
     let size = postcard::serialize_with_flavor(record, Size::default());
     Ok(1 + size.map_err(Error::NotEncoded)?)
 }
 
-/// The record of these bytes: all of them.
+/// Decodes a record of the current version. Trailing bytes are an error.
 pub(super) fn decode<R: DeserializeOwned>(
     process: ProcessId,
     number: u64,

@@ -7,11 +7,11 @@ use super::{Error, Store};
 /// The key of the settings in the identity table. Programs that do not know the key ignore it.
 const SETTINGS_KEY: &str = "settings";
 
-/// Values by the names of their settings, such as the number of nodes or the sizes of quorums.
+/// A map from the name of a setting, such as the number of nodes or a quorum size, to its value.
 pub type FixedSettings = BTreeMap<String, String>;
 
 impl Store {
-    /// Compares settings with those that the store has kept, if it has kept any.
+    /// Checks that the given settings agree with the stored ones.
     ///
     /// # Errors
     ///
@@ -42,7 +42,7 @@ impl Store {
         self.write_identity(SETTINGS_KEY, &kept)
     }
 
-    /// Keeps settings permanently, beside those that the store has kept before.
+    /// Checks the given settings, and permanently stores those that are new.
     ///
     /// # Errors
     ///

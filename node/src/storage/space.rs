@@ -14,22 +14,23 @@ use metrics::gauge;
 use super::{FILE_NAME, LOG_FILE_NAME, Store};
 use crate::environment::{Levels, file_system, sleep, spawn};
 
-/// The time between two looks at the disk.
+/// The time between two measurements of the free space.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The reserve of a service that does not watch its disk, in bytes.
 const DEFAULT_RESERVE: u64 = 16 << 20;
-/// The free bytes below which a disk is exhausted, unless that is more than half of the reserve.
+/// A disk is exhausted when its free bytes fall below both this limit and half of the reserve.
 const EXHAUSTED_MAX: u64 = 64 << 20;
-/// The most bytes that the log writes between two looks at the disk.
+/// The most bytes that the log writes between two measurements.
 const UNSEEN_MAX: u64 = 1 << 20;
 
-/// Whether a node's disk is nearly full. By default, nobody watches it, and it never is.
+/// Tracks whether a node's disk is nearly full. The default value watches no disk, and never
+/// reports a shortage.
 #[derive(Clone, Debug, Default)]
 pub struct DiskSpace {
     reading: Arc<Reading>,
 }
 
-/// A disk, and the result of the latest look at it.
+/// The latest measurement of a disk.
 #[derive(Debug, Default)]
 struct Reading {
     directory: Option<PathBuf>,
@@ -37,7 +38,7 @@ struct Reading {
     is_watched: bool,
     is_below_reserve: AtomicBool,
     is_exhausted: AtomicBool,
-    /// The bytes that the log has written since the latest look.
+    /// The bytes that the log has written since the latest measurement.
     unseen: AtomicU64,
     occupied: AtomicU64,
     /// The free bytes for which a postponed write waits, or 0.
@@ -53,7 +54,8 @@ impl DiskSpace {
         space
     }
 
-    /// This disk if it is watched, and otherwise that of the store, which limits only background writes.
+    /// Returns `self` if it has a directory. Otherwise uses the store's disk, but only to limit
+    /// background writes.
     pub(crate) fn or_of(self, store: &Store) -> Self {
         match (&self.reading.directory, store.integrity.directory()) {
             (None, Some(directory)) => Self::new(directory, DEFAULT_RESERVE, false),
@@ -76,13 +78,14 @@ impl DiskSpace {
         self.reading.is_below_reserve.load(Ordering::Relaxed) || self.has_postponed_write()
     }
 
-    /// Whether so little is free that the node must store nothing further for its peers. It needs the
-    /// rest to start, and to replace its log.
+    /// Whether the disk is so full that the node must refuse its peers' writes too. The node needs
+    /// the remaining space to restart and to compact its log.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.reading.is_exhausted.load(Ordering::Relaxed)
     }
 
-    /// The log has written this many bytes. A fast writer could use up the reserve between two looks.
+    /// Counts bytes written to the log, and measures again after many. A fast writer could
+    /// otherwise use up the reserve between two periodic measurements.
     pub(crate) fn on_written(&self, bytes: usize) {
         let (reading, bytes) = (&self.reading, bytes as u64);
         let unseen = reading.unseen.fetch_add(bytes, Ordering::Relaxed) + bytes;
@@ -91,7 +94,7 @@ impl DiskSpace {
         }
     }
 
-    /// The space that the store's files occupied at the latest look, in bytes.
+    /// The space that the store's files occupied at the latest measurement, in bytes.
     pub(crate) fn occupied(&self) -> u64 {
         self.reading.occupied.load(Ordering::Relaxed)
     }
@@ -106,13 +109,13 @@ impl DiskSpace {
         levels.empty("alarms about disk space", alarms);
     }
 
-    /// Whether there is a postponed write, and the space for it.
+    /// Whether the disk now has enough space for a postponed write.
     pub(crate) fn can_resume(&self) -> bool {
         let awaited = self.reading.awaited.load(Ordering::Relaxed);
         awaited > 0 && awaited <= self.free()
     }
 
-    /// Returns after the next look at which a postponed write can resume.
+    /// Polls the disk until a postponed write can resume.
     pub(crate) async fn until_resumable(&self) {
         sleep(INTERVAL).await;
         while !self.can_resume() {
@@ -149,12 +152,12 @@ impl DiskSpace {
         free < self.reading.reserve
     }
 
-    /// The free bytes that must remain after a background write that begins with this many.
+    /// The bytes that a background write must leave free, given the `free` bytes at its start.
     pub(super) fn floor(&self, free: u64) -> u64 {
         self.reading.reserve.min(free - free / 3)
     }
 
-    /// The free bytes with which a background write may take this many.
+    /// The free bytes that are required to start a background write of `bytes`.
     pub(super) fn needed_for(&self, bytes: u64) -> u64 {
         (self.reading.reserve.saturating_add(bytes)).min(bytes.saturating_mul(3))
     }
@@ -199,7 +202,7 @@ fn mebibytes(bytes: u64) -> String {
     format!("{} MiB", bytes.div_ceil(1 << 20).max(1))
 }
 
-/// Keeps the reading up to date until nobody uses it.
+/// Updates the reading periodically until it is dropped.
 async fn watch(directory: PathBuf, reading: Weak<Reading>) {
     let (mut is_known, missing) = (true, gauge!("quorate_disk_missing_bytes"));
     while let Some(reading) = reading.upgrade() {
@@ -224,7 +227,7 @@ async fn watch(directory: PathBuf, reading: Weak<Reading>) {
 ///
 /// # Errors
 ///
-/// If the system does not tell.
+/// If the file system cannot be queried.
 pub fn free_bytes(directory: &Path) -> io::Result<u64> {
     file_system().free_bytes(directory)
 }

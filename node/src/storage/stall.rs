@@ -6,15 +6,15 @@ use std::time::{Duration, Instant};
 use crate::environment::{elapsed, now};
 use crate::locks::lock;
 
-/// The time without a finished write from which on a disk counts as hung.
+/// A disk counts as hung if a write is pending and none has finished for this long.
 const HUNG: Duration = Duration::from_secs(2);
 
-/// Since when the log has waited for its oldest write. Clones share the time.
+/// The time since which the log has been waiting for a write to finish. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Stall(Arc<Mutex<Option<Instant>>>);
 
 impl Stall {
-    /// A write begins, perhaps behind others.
+    /// Starts the clock, unless an earlier write is still pending.
     pub(crate) fn begin(&self) {
         lock(&self.0).get_or_insert_with(now);
     }
@@ -28,7 +28,7 @@ impl Stall {
         lock(&self.0).is_some()
     }
 
-    /// For how long the disk has been hung, if it is.
+    /// How long the disk has been hung, or `None` if it is not hung.
     pub(crate) fn hung_for(&self) -> Option<Duration> {
         lock(&self.0).map(elapsed).filter(|it| *it >= HUNG)
     }

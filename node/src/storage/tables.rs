@@ -17,8 +17,8 @@ use crate::environment::Tunable;
 
 /// The format of a store whose records are all in its tables.
 pub(super) const FORMAT: u64 = 2;
-/// The same layout, with a roster. The log may hold membership changes, which a program that knows
-/// only [`FORMAT`] would take for data.
+/// Like [`FORMAT`], with a roster. The log may hold membership changes, which a release that knows
+/// only [`FORMAT`] would mistake for client data.
 pub(super) const FORMAT_WITH_ROSTER: u64 = 3;
 /// The format of a store with a log file. It may have a roster.
 pub(super) const FORMAT_WITH_LOG: u64 = 4;
@@ -31,18 +31,19 @@ pub(super) const CLOSED_KEY: &str = "closed";
 pub(super) const INCARNATION_KEY: &str = "incarnation";
 /// The incarnations of all nodes' stores, as they were when the node first ran.
 pub(super) const DISKS_KEY: &str = "disks";
-/// The latest known members of a cluster that has begun to change them.
+/// The latest known roster. Present once the cluster has begun to change its members.
 pub(super) const ROSTER_KEY: &str = "roster";
 /// How often the store was opened since it was created.
 pub(super) const OPENED_KEY: &str = "opened";
 /// The layout of the log file, in format 4.
 pub(super) const LOG_KEY: &str = "log";
 
-/// By process, by the record's number in its log, and by the number of the piece.
+/// The key is the process, the record's number in its log, and the number of the piece.
 pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
-/// By process: the number of the first record of its log, if earlier ones may still be there.
+/// The number of each process's first live record. Earlier records await deletion.
 pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
-/// The bytes in each piece of a record except the last. With its header, a piece fills a page.
+/// The size of each piece of a record except the last, in bytes. With its header, a piece fills a
+/// 32 KiB page.
 pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1000, (1 << 15) - (1 << 6));
 
 /// Filler that makes the file of a new store grow. It is deleted before the store has any record.

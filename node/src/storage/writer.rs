@@ -1,4 +1,4 @@
-//! Group commit: while one sync runs, all that others want written waits for the next, and shares it.
+//! Group commit: all batches that arrive during one sync share the next.
 
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};
@@ -12,7 +12,7 @@ use crate::environment::Worker;
 /// The callback of a batch. The writer calls it once the batch is durable, or could not be written.
 type Done = Box<dyn FnOnce(Result<(), Arc<Error>>) + Send>;
 
-/// A thread that writes what it is given, and syncs once for all that has come meanwhile.
+/// A thread that writes batches to a store, with one sync for all queued batches.
 #[derive(Debug)]
 pub struct Writer {
     /// Dropped before the worker, which then ends.
@@ -20,26 +20,25 @@ pub struct Writer {
     worker: Worker<Committer, (Batch, Done)>,
 }
 
-/// The state of the writer's thread.
 struct Committer {
     store: Store,
     failure: Option<Arc<Error>>,
     syncs: Counter,
 }
 
-/// A batch is not taken.
+/// The reason why the writer has refused a batch.
 #[derive(Debug, Error)]
 pub enum Refused {
-    /// As many wait as may: here it is again, for later.
+    /// The queue is full. The batch is returned, so that the caller can retry.
     #[error("the disk write queue is full: try again later")]
     Full(Batch),
-    /// The writer has come to an end.
+    /// The writer's thread has stopped.
     #[error("the disk writer has stopped: restart the node")]
     Ended,
 }
 
 impl Writer {
-    /// Writes to this store; at most so many batches wait.
+    /// Starts a writer whose queue holds at most `batches_max` batches.
     pub fn new(store: Store, batches_max: usize) -> Self {
         let (queue, batches) = sync_channel(batches_max);
         let committer = Committer {
@@ -57,11 +56,12 @@ impl Writer {
         Self { queue, worker }
     }
 
-    /// Has a batch written, and then calls `done`: with an error if it could not be written, as all that come after it.
+    /// Queues a batch. `done` is called once the batch is durable or has failed. After one failure,
+    /// all later batches fail too.
     ///
     /// # Errors
     ///
-    /// If too many wait, or the writer has come to an end.
+    /// If the queue is full, or the writer has stopped.
     pub fn write(
         &self,
         batch: Batch,
@@ -75,7 +75,7 @@ impl Writer {
         })
     }
 
-    /// Writes what waits, and gives the store back; nothing if the thread has panicked.
+    /// Writes the queued batches, and returns the store. Returns `None` if the thread has panicked.
     pub fn finish(mut self) -> Option<Store> {
         drop(self.queue);
         Some(self.worker.join()?.store)

@@ -1,4 +1,4 @@
-//! The contents of the files, as configurations of rustls.
+//! Loads certificates and keys into rustls configurations.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
@@ -21,7 +21,8 @@ use super::list::Revoked;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
-/// One version of the files. Session resumption is off, so each handshake verifies certificates.
+/// The credentials from one load of the files. Session resumption is off, so each handshake
+/// verifies certificates.
 pub(super) struct Credentials {
     pub(super) client: Arc<ClientConfig>,
     pub(super) server: Arc<ServerConfig>,
@@ -84,7 +85,7 @@ impl Credentials {
         Ok(credentials)
     }
 
-    /// Applies the checks of a node's peers, in both directions.
+    /// Verifies a node's own certificate as its peers would, both as a client's and as a server's.
     fn verify_own(
         &self,
         chain: &[CertificateDer],
@@ -126,7 +127,8 @@ impl Credentials {
     }
 }
 
-/// The name that rustls requires for a dialled node. An IP address is never sent.
+/// A placeholder for the server name that rustls requires. It is an IP address, so it is not sent
+/// as SNI.
 pub(super) fn any_name() -> ServerName<'static> {
     ServerName::from(IpAddr::from(Ipv4Addr::UNSPECIFIED))
 }

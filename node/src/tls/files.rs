@@ -11,7 +11,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::{Error, certificate};
 
-/// Bytes of the longest file.
+/// The size at which a file is refused, in bytes.
 const BYTES_MAX: u64 = 16 << 20;
 
 /// The files of one node or client. Certificates and keys are in PEM.
@@ -79,7 +79,7 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
 /// The result is never empty.
 pub(super) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
     let bytes = read(file).map_err(|error| Error::new(file, error))?;
-    // The parser's errors quote the file, which may also hold a key.
+    // Discard the parser's errors, because they quote the file, which may also hold a key.
     let parsed: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
     let certificates = parsed.ok().filter(|it| !it.is_empty());
     certificates.ok_or_else(|| Error::new(file, "expected certificates in PEM"))

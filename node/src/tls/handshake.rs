@@ -160,7 +160,7 @@ impl Debug for Authenticated {
     }
 }
 
-/// Closes a refused connection after the other side has. Closing it with unread data would reset
+/// Waits for the other side to close a refused connection. Closing it with unread data would reset
 /// it, and the other side might never read the reason.
 pub(crate) async fn linger(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
     let drain = async {

@@ -80,7 +80,8 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
 pub fn revoke(certificate: &Path, list: &Path) -> Result<(), Error> {
     let mut line = String::new();
     if !is_revoked(certificate, list)? {
-        // Nodes look up only the keys of holders, so an authority's key would revoke nothing.
+        // Nodes check only the keys of leaf certificates, so listing an authority's key would
+        // revoke nothing.
         if !certificate::has_principal(&read_certificates(certificate)?[0]) {
             let why = "the certificate names no node or client, and an authority cannot be \
                        revoked: revoke the certificates that it has issued, or replace the root in \

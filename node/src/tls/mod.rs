@@ -1,5 +1,7 @@
 //! Mutual TLS 1.3 between nodes, and between clients and nodes.
 //!
+//! TLS lies beneath the transport's frames, so protocols and models are unaware of it.
+//!
 //! A certificate names a [`Principal`] in a URI among its subject alternative names. Host names
 //! are not checked, so a node keeps its certificate when it moves. The transport checks that a
 //! node speaks only for itself, and each service checks its clients' [roles](ClientRole).
@@ -35,7 +37,8 @@ pub use principal::{ClientRole, Principal};
 
 use credentials::Credentials;
 
-/// How a node uses TLS. A plain cluster passes through the modes in order, one node at a time.
+/// How a node uses TLS. To migrate a plain-text cluster, go through the modes in order, one node at
+/// a time.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]

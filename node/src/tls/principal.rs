@@ -6,7 +6,7 @@ use std::str::FromStr;
 use quorate::protocol::ProcessId;
 
 pub(super) const SCHEME: &str = "quorate://";
-/// Bytes of the longest name of a client.
+/// The maximum size of a client's name, in bytes.
 const NAME_MAX: usize = 64;
 
 /// The permissions of a client. Each role includes those before it.

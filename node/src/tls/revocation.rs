@@ -34,8 +34,8 @@ pub(super) fn reload(files: &Files, previous: &Revoked) -> Result<Revoked, Error
     }
 }
 
-/// An edited list replaces the previous keys. A list with another id only adds to them, because
-/// the command that started it did not know them.
+/// An edited list replaces the previous keys. A list with a different id only adds to them, because
+/// it was created without knowledge of them.
 fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
     let keys = previous.keys.difference(&listed.keys).count();
     if keys == 0 || listed.id.is_none() || listed.id == previous.id {
@@ -52,7 +52,8 @@ fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
     Revoked { keys, id: None }
 }
 
-/// Reports a missing list that had these keys. Only a holder that keeps a copy can continue.
+/// Handles a missing list. If keys were revoked, this is an error, unless the node keeps a copy of
+/// the list.
 fn without_list(files: &Files, previous: Revoked) -> Result<Revoked, Error> {
     let keys = previous.keys.len();
     if keys > 0 {

@@ -21,8 +21,8 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// `conflict` receives the ids and settings of this node and of a peer, and says why they are
-    /// unsafe together. The peer is then refused. Other differences are only logged.
+    /// `conflict` receives the ids and settings of this node and of a peer. If they are unsafe
+    /// together, it returns the reason, and the peer is refused. Other differences are only logged.
     pub fn new(me: ProcessId, settings: FixedSettings, conflict: Conflict) -> Self {
         Self {
             me,
@@ -64,7 +64,8 @@ impl Agreement {
     ) -> Result<Option<Vec<u8>>, Error> {
         match receiver.opening().await? {
             Some(Opening::Greeting(other)) => {
-                // Even a peer that is refused gets the settings, which tell it the reason.
+                // Send the settings before checking, so that a refused peer can report the reason
+                // too.
                 sender.greet(&self.settings).await?;
                 self.check(peer, &other).map(|()| None)
             }

@@ -27,16 +27,16 @@ use quorate::roster::Disks;
 use quorate::timing::transmission;
 use thiserror::Error;
 
-/// A request, and by which number whoever asks knows the response.
+/// A request, with a number that matches it to its response.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Request<Q> {
-    /// The number.
+    /// Unique within the connection.
     pub number: u64,
     /// The operation that the client requests.
     pub query: Q,
 }
 
-/// A response, and to what.
+/// The response to a [`Request`].
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Response<A> {
     /// The number of the request.
@@ -45,7 +45,7 @@ pub struct Response<A> {
     pub answer: A,
 }
 
-/// A request that waits for its answer, at the node that was asked.
+/// A handle with which a node responds to one request.
 #[derive(Clone, Debug)]
 pub struct Caller {
     client: Arc<Outbox>,
@@ -53,7 +53,7 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// The client that has sent request `number` by this connection.
+    /// Creates the handle for request `number` on a client's connection.
     pub fn new(client: &Arc<Outbox>, number: u64) -> Self {
         let client = Arc::clone(client);
         Self { client, number }
@@ -85,7 +85,7 @@ impl Caller {
         Self::new(&self.client, DENIAL).answer((self.number, why));
     }
 
-    /// Answers it. If whoever has asked is gone, or does not read, it will ask again.
+    /// Sends the response. It is dropped if the client has disconnected or its outbox is full.
     pub fn answer(&self, answer: impl Serialize) {
         let number = self.number;
         if let Err(error) = self.client.put(&Response { number, answer }) {
@@ -94,19 +94,20 @@ impl Caller {
     }
 }
 
-/// Why there is no answer.
+/// The reason why one attempt got no response.
 #[derive(Debug)]
 pub enum NoAnswer {
     /// The request was not sent, or the node has [denied](Error::Denied) it.
     NotConnected(Arc<Error>),
-    /// The connection ended after it was asked.
+    /// The connection broke after the request was sent.
     Broken,
-    /// It was asked, and has not answered in time.
+    /// The request was sent, but timed out.
     Silent,
 }
 
 impl NoAnswer {
-    /// Whether the node has refused or closed the connection, or too much waits to be sent to it.
+    /// Whether the failure suggests overload: the node refused or closed the connection, or the
+    /// send queue is full.
     pub(crate) fn is_overload(&self) -> bool {
         match self {
             Self::NotConnected(error) => matches!(**error, Error::Refused { .. } | Error::Full),
@@ -130,7 +131,7 @@ impl NoAnswer {
         self.clue() == Clue::Denied
     }
 
-    /// Whether it may have been done what was asked.
+    /// Whether the request may have taken effect.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Broken | Self::Silent)
     }
@@ -151,10 +152,11 @@ impl Display for NoAnswer {
     }
 }
 
-/// Why a client is not answered, whomever it has asked and however often.
+/// The final error of a request, after any retries.
 #[derive(Clone, Debug, Eq, PartialEq, Error)]
 pub enum CallError {
-    /// It was asked, and not answered in time: it may have been done, or be done later, or never.
+    /// The request was sent, but its outcome is unknown. It may have taken effect, or may still do
+    /// so.
     #[error(
         "the outcome is unknown: the request was sent and may take effect ({why}); read the data \
          to find out"
@@ -163,7 +165,8 @@ pub enum CallError {
         /// Why the last attempt failed.
         why: String,
     },
-    /// The request has no effect: it was rejected, or no node answered in time, or it was to read.
+    /// The request has no effect on the data, for example because it was rejected, was never sent,
+    /// or was a read.
     #[error("the request failed and has no effect: {why}")]
     NotDone {
         /// Why the last attempt failed.
@@ -172,7 +175,6 @@ pub enum CallError {
 }
 
 impl CallError {
-    /// Whether it may have been done, and why there is no answer.
     pub(crate) fn new(is_unknown: bool, why: impl Display) -> Self {
         let why = why.to_string();
         match is_unknown {
@@ -181,12 +183,11 @@ impl CallError {
         }
     }
 
-    /// It is not done.
     pub(crate) fn not_done(why: impl Display) -> Self {
         Self::new(false, why)
     }
 
-    /// The answer is none to what was asked.
+    /// The error for a response that does not match the request. The outcome is unknown.
     pub(crate) fn senseless(answer: &impl Debug) -> Self {
         Self::new(true, format!("unexpected response: {answer:?}"))
     }
@@ -218,24 +219,26 @@ impl From<NoAnswer> for CallError {
     }
 }
 
-/// The time for which a client keeps waiting after more of a long response has arrived.
+/// How long a client extends its timeout whenever part of a long response arrives.
 const AFTER_PROGRESS: Duration = Duration::from_millis(500);
-/// The size, in bytes, from which on the latency of a request says something about the link's rate.
+/// The minimum size of a request whose latency is used to estimate the link's bandwidth, in bytes.
 const MEASURED_MIN: usize = 1 << 16;
 
-/// A client's connections to nodes: one to each that it has asked something. Many may ask at the same time.
+/// A client's connections, one for each node. They are opened on demand, and shared by concurrent
+/// requests.
 #[derive(Debug)]
 pub struct Calls<A> {
     hello: Hello,
     nodes: Vec<Address>,
     /// The addresses that were learned later. They override `nodes`.
     learned: Mutex<HashMap<ProcessId, Address>>,
-    /// The disks of the cluster's first nodes, as far as the client knows them.
+    /// The store incarnations of the cluster's initial nodes, as far as the client knows them.
     disks: Mutex<Disks>,
     settings: TransportSettings,
     tls: Option<Tls>,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
-    /// The latest attempt to connect to each node, while requests wait for it. They share it, so that they take one of the node's places.
+    /// The pending attempt to connect to each node. Concurrent requests share it, so that they use
+    /// only one of the node's connection slots.
     dialling: Mutex<HashMap<ProcessId, WeakShared<Dial<A>>>>,
 }
 
@@ -262,7 +265,7 @@ pub(crate) struct Calling<A> {
 type PendingCalls<A> = HashMap<u64, oneshot::Sender<Result<A, Error>>>;
 
 impl<A: DeserializeOwned + Send + 'static> Calls<A> {
-    /// To the nodes of this cluster, which run this protocol, in the order of their numbers.
+    /// Creates a client's connections, without dialling yet. `nodes` are in the order of their ids.
     pub fn new(
         cluster: &str,
         protocol: &str,
@@ -291,12 +294,12 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         Self { tls, ..self }
     }
 
-    /// The nodes, by number.
+    /// The id and address of each node.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         (0..).map(ProcessId).zip(&self.nodes)
     }
 
-    /// How many there are.
+    /// The number of nodes.
     pub fn count(&self) -> u16 {
         u16::try_from(self.nodes.len()).unwrap_or(u16::MAX)
     }
@@ -311,12 +314,12 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         lock(&self.learned).insert(node, address);
     }
 
-    /// Refuses nodes that name other disks than these from now on.
+    /// From now on, refuses nodes whose hellos contradict these store incarnations.
     pub(crate) fn expect_disks(&self, disks: Disks) {
         lock(&self.disks).extend(disks);
     }
 
-    /// The shared connection of a client, or a new one of an operator.
+    /// Returns the shared connection for a client, or a new connection for an operator.
     pub(crate) async fn connection(
         &self,
         speaker: Speaker,
@@ -333,7 +336,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         self.trusted(node, connection)
     }
 
-    /// A new connection of an operator to a node that has responded at this address.
+    /// Opens an operator connection to a node at an explicit address.
     pub(crate) async fn connection_at(
         &self,
         node: ProcessId,
@@ -355,11 +358,12 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         }
     }
 
-    /// Asks a node.
+    /// Sends a request to a node once, and waits for the response.
     ///
     /// # Errors
     ///
-    /// If there is no such node, or it has not answered by then.
+    /// If the node is unknown or unreachable, denies the request, or does not respond by the
+    /// deadline.
     pub async fn ask(
         &self,
         node: ProcessId,
@@ -379,11 +383,13 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         connection.ask(query, wait).await
     }
 
-    /// Asks a node how it is, by a connection of its own that takes no place of a client.
+    /// Like [`Calls::ask`], over a separate operator connection, which needs no client slot. Use it
+    /// for status requests.
     ///
     /// # Errors
     ///
-    /// If there is no such node, or it has not answered by then.
+    /// If the node is unknown or unreachable, denies the request, or does not respond by the
+    /// deadline.
     pub async fn inspect(
         &self,
         node: ProcessId,
@@ -400,7 +406,6 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         known.filter(|known| known.is_up())
     }
 
-    /// Connects to a node.
     async fn connect(&self, node: ProcessId) -> Result<Arc<Calling<A>>, Arc<Error>> {
         let calling = self.shared_dial(node).await?;
         lock(&self.connections).insert(node, Arc::clone(&calling));
@@ -448,7 +453,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 }
 
-/// The connection, if there is one in time.
+/// Waits for a connection until the deadline.
 async fn connected<C>(
     deadline: Instant,
     connection: impl Future<Output = Result<C, Arc<Error>>>,
@@ -464,8 +469,8 @@ impl<A> Calling<A> {
         lock(&self.waiting).is_some()
     }
 
-    /// The time that a request may need to arrive. The client cannot see its progress, so it assumes
-    /// the slowest supported link, until a long request has been much faster.
+    /// Estimates the time to transmit a request. The client cannot observe the progress, so it
+    /// assumes the slowest supported link until it has measured a much faster one.
     fn transmission(&self, bytes: usize) -> Duration {
         let measured = (bytes >= MEASURED_MIN)
             .then(|| *lock(&self.measured))
@@ -475,7 +480,7 @@ impl<A> Calling<A> {
     }
 }
 
-/// Owns a request's entry among the pending ones, so that a cancelled request leaves none behind.
+/// Removes a request from the pending ones when dropped, so that cancellation leaks no entry.
 struct Awaited<'a, A>(&'a Calling<A>, u64);
 
 impl<A> Drop for Awaited<'_, A> {
@@ -542,7 +547,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
                     error = hand_out(receiver, &waiting, &progress) => error,
                 };
                 tracing::debug!(error = %end, "connection ended");
-                // Whoever waits is told so.
+                // Dropping the senders fails all pending requests.
                 *lock(&waiting) = None;
             }
         };
@@ -560,7 +565,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
     }
 }
 
-/// Gives each answer to who waits for it.
+/// Dispatches each response to its pending request, until the connection ends.
 async fn hand_out<A: DeserializeOwned>(
     mut receiver: Receiver,
     waiting: &Mutex<Option<PendingCalls<A>>>,
@@ -577,7 +582,7 @@ async fn hand_out<A: DeserializeOwned>(
             .as_mut()
             .and_then(|waiting| waiting.remove(&response.number));
         if let Some(sender) = sender {
-            // Who has lost patience does not wait any more.
+            // The request may have timed out.
             let _ = sender.send(response.answer);
         }
     }

@@ -1,4 +1,4 @@
-//! One connection, from its first frame on.
+//! A framed connection and its handshake.
 
 use std::borrow::Cow;
 use std::future::pending;
@@ -27,7 +27,7 @@ const LONG: usize = 1 << 10;
 /// The least time between two reports of a frame's progress. It is well below any election timeout.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Is given the first bytes of a long frame while more of it keeps arriving.
+/// Called periodically with the received prefix of a long frame, while the frame keeps arriving.
 pub(super) type OnProgress<'a> = dyn Fn(&[u8]) + Sync + 'a;
 
 /// A frame of another node.
@@ -36,10 +36,11 @@ pub(super) enum Frame<'a> {
     Control(Control),
 }
 
-/// Like [`Compiled`](crate::compiled::Compiled), and `Sync` as the public futures around it are.
+/// Like [`Compiled`](crate::compiled::Compiled), but also `Sync`, so that the public futures that
+/// await it stay `Sync`.
 type Dial<'a> = Pin<Box<dyn Future<Output = Result<Connection, Error>> + Send + Sync + 'a>>;
 
-/// A connection, by which both sides have said who they are.
+/// A connection on which both sides have exchanged their [`Hello`].
 #[derive(Debug)]
 pub struct Connection {
     /// The identity of the other side.
@@ -50,11 +51,11 @@ pub struct Connection {
     pub sender: Sender,
 }
 
-/// The end by which frames come.
+/// The receiving half of a connection.
 #[derive(Debug)]
 pub struct Receiver {
     stream: BufReader<Box<dyn Reader>>,
-    /// Bytes of the longest frame that is read.
+    /// The maximum size of an incoming frame, in bytes.
     frame_max: usize,
     /// The last frame.
     frame: Vec<u8>,
@@ -62,23 +63,23 @@ pub struct Receiver {
     other: Option<Arc<Authenticated>>,
 }
 
-/// The end by which frames go.
+/// The sending half of a connection.
 #[derive(Debug)]
 pub struct Sender(Box<dyn Writer>);
 
 /// The first frame that a node sends after its hello.
 pub(super) enum Opening<Greeting> {
     Greeting(Greeting),
-    /// The frame of a message, because the node's program sends no greeting.
+    /// An ordinary message, from an older release that sends no greeting.
     Message(Vec<u8>),
 }
 
 impl Connection {
-    /// Dials, and says who dials.
+    /// Connects to an address, and exchanges hellos.
     ///
     /// # Errors
     ///
-    /// If nobody answers, or not as one of the same cluster.
+    /// If the connection fails or times out, or either side refuses the other's hello.
     pub async fn dial(
         address: &Address,
         hello: &Hello,
@@ -152,8 +153,8 @@ impl Connection {
         within(settings.hello_timeout, answer).await
     }
 
-    /// Sends a greeting as the dialling side, and returns the response. `None` if the other side
-    /// closes the connection instead, because its program knows no such greeting.
+    /// Sends a greeting as the dialling side, and returns the response. Returns `None` if the peer
+    /// closes the connection instead, as older releases do.
     pub(super) async fn exchange<G: Serialize + DeserializeOwned>(
         &mut self,
         greeting: &G,
@@ -169,8 +170,8 @@ impl Connection {
         }
     }
 
-    /// Offers the additions as the dialling side. Returns `false` if the other side closes the
-    /// connection instead, because its program knows none.
+    /// Offers the wire extensions as the dialling side. Returns `false` if the peer closes the
+    /// connection instead, as older releases do.
     pub(super) async fn offer(&mut self, settings: &TransportSettings) -> Result<bool, Error> {
         self.sender.offer().await?;
         match within(
@@ -227,11 +228,13 @@ impl Receiver {
         }
     }
 
-    /// The next that comes; nothing once the other side has ended.
+    /// Receives and decodes the next frame. Returns `None` once the other side has closed the
+    /// connection.
     ///
     /// # Errors
     ///
-    /// If it is not what was expected, or the connection breaks: there is nothing more to come.
+    /// If the frame is malformed or too long, or the connection breaks. The receiver must not be
+    /// used afterwards.
     pub async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<T>, Error> {
         self.next_with(frame::decode, &|_| ()).await
     }
@@ -258,8 +261,9 @@ impl Receiver {
         self.next_with(decode, &|_| ()).await
     }
 
-    /// The frame of the next request of the client with this outbox. A long one may take `time` longer than on the
-    /// slowest supported link. It keeps room for its length, which the caller gives back.
+    /// Reads a client's next request. A long request must arrive within `time` plus its
+    /// transmission time on the slowest supported link. Its length is charged to the clients'
+    /// memory budget, and the caller must release that charge.
     pub(super) async fn request(
         &mut self,
         client: &Outbox,
@@ -285,7 +289,7 @@ impl Receiver {
         self.body(length, &|_| ()).await.map(Some)
     }
 
-    /// The next message or control frame; `None` once the other side has ended.
+    /// The next message or control frame, or `None` at the end of the stream.
     pub(super) async fn peer_frame(
         &mut self,
         has_controls: bool,
@@ -315,7 +319,7 @@ impl Receiver {
         Ok(&self.frame)
     }
 
-    /// Waits until a frame begins, or the other side ends.
+    /// Waits until a frame begins or the stream ends. Returns whether it has ended.
     pub(super) async fn has_ended(&mut self) -> Result<bool, Error> {
         match self.stream.fill_buf().await {
             Ok(bytes) => Ok(bytes.is_empty()),
@@ -325,7 +329,7 @@ impl Receiver {
         }
     }
 
-    /// The length of the next frame; nothing once the other side has ended.
+    /// The length of the next frame, or `None` at the end of the stream.
     async fn length(&mut self) -> Result<Option<usize>, Error> {
         if self.has_ended().await? {
             return Ok(None);
@@ -343,8 +347,8 @@ impl Receiver {
     }
 }
 
-/// Reads `length` bytes into `frame`. Memory is taken as they arrive, whatever length the other side has announced: `grows` is told the
-/// capacity before and after.
+/// Reads `length` bytes into `frame`. The announced length is untrusted, so the buffer grows only
+/// as bytes arrive. `grows` is called with the old and the new capacity.
 async fn read_body(
     stream: &mut BufReader<Box<dyn Reader>>,
     frame: &mut Vec<u8>,
@@ -390,18 +394,14 @@ impl Sender {
         Ok(self.write(&bytes).await?)
     }
 
-    /// Offers the additions, or accepts them.
+    /// Offers or accepts the wire extensions.
     pub(super) async fn offer(&mut self) -> Result<(), Error> {
         let mut bytes = Vec::new();
         Control::Offer(ADDITIONS).put(&mut bytes);
         Ok(self.write(&bytes).await?)
     }
 
-    /// Sends all that is put into the outbox, until the connection breaks.
-    ///
-    /// # Errors
-    ///
-    /// When it does.
+    /// Sends the outbox's frames until the connection breaks, and returns that error.
     pub async fn send_all(&mut self, outbox: &Outbox) -> Error {
         let mut frames = Vec::new();
         loop {
@@ -413,7 +413,8 @@ impl Sender {
     }
 }
 
-/// Both ends of a stream. So long as there was no [`Hello`], little is read.
+/// Wraps the halves of a stream. Frames are limited to [`HELLO_MAX`] until the handshake is
+/// complete.
 fn ends((reader, writer): Halves) -> (Receiver, Sender) {
     let receiver = Receiver {
         stream: BufReader::with_capacity(FREE.get(), reader),

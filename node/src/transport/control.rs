@@ -1,29 +1,33 @@
-//! Frames that two nodes' transports exchange among the messages, once they have agreed to.
+//! Control frames, which the transports of two nodes exchange between protocol messages.
 //!
-//! A control frame is [`CONTROL`] in the place of a length, followed by an ordinary frame. The side
-//! that has dialled sends an offer. A program without control frames then closes the connection,
-//! because the frame seems too long, and is dialled again without an offer.
+//! A control frame is the length [`CONTROL`], followed by an ordinary frame. The dialling side
+//! sends an offer after the hello. An older release closes the connection, because the frame seems
+//! too long, and is dialled again without an offer.
+//!
+//! The offer covers all wire extensions, which the code calls *additions*: control frames, and the
+//! messages that Multi-Paxos gained in 0.1.2.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
 use crate::compatibility::CONTROL;
 
-/// The version of the additions that this program understands.
+/// The version of the wire extensions that this release supports.
 pub(super) const ADDITIONS: u16 = 1;
 
-/// What a node tells its peers about disk space.
+/// A node's report to its peers about disk space.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Report {
-    /// Its own disk is nearly full.
+    /// The sender's disk is nearly full.
     pub(crate) is_low: bool,
-    /// It leads, and the nodes with space that respond to it are no quorum.
+    /// The sender is the leader, and has no quorum without the nodes whose disks are nearly full.
     pub(crate) needs_all: bool,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(super) enum Control {
-    /// The sender understands the additions up to this version. The listener responds with its own.
+    /// The sender supports the wire extensions up to this version. The listener responds with its
+    /// own version.
     Offer(u16),
     /// Requests an echo of this number.
     Mark(u64),

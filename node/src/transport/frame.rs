@@ -1,14 +1,14 @@
-//! Frames: a length, and so many bytes.
+//! Frames: a little-endian `u32` length, followed by that many bytes of postcard data.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Error;
 
-/// Bytes of the length.
+/// The size of the length prefix, in bytes.
 const HEAD: usize = size_of::<u32>();
 
-/// Puts the frame of a value behind these bytes, or leaves them as they are.
+/// Appends a value's frame to `bytes`. On an error, `bytes` is unchanged.
 pub(super) fn put(
     bytes: &mut Vec<u8>,
     value: &impl Serialize,
@@ -38,7 +38,7 @@ fn encode_behind(
     }
 }
 
-/// The value whose encoding these bytes are: all of them.
+/// Decodes the payload of a frame. Trailing bytes are an error.
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),

@@ -1,4 +1,4 @@
-//! Who speaks: the first frame of either side.
+//! The hello: the first frame in each direction, which identifies its sender.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,17 +8,17 @@ use crate::environment::roster_rules;
 use quorate::protocol::ProcessId;
 use quorate::roster::{Disks, Incarnation};
 
-/// Bytes of the longest first frame.
+/// The maximum size of a hello, in bytes.
 pub(super) const HELLO_MAX: usize = 1 << 12;
 
-/// The identity of a speaker: cluster, protocol, node or client.
+/// The handshake message, which identifies one side of a connection.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Hello {
     /// The cluster's name.
     pub cluster: String,
     /// The protocol that the cluster's nodes run.
     pub protocol: String,
-    /// The node or client that says hello.
+    /// The sender.
     pub speaker: Speaker,
     /// The incarnations of the nodes' stores, as far as the speaker knows them. A client knows none.
     pub disks: Disks,
@@ -27,18 +27,18 @@ pub struct Hello {
 /// One side of a connection: a node or a client.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Speaker {
-    /// A node of the cluster: that of this process.
+    /// A running node with this id.
     Node(ProcessId),
-    /// Somebody who asks something of it.
+    /// A client.
     Client,
     /// A new node, which does not run yet: it is being [introduced](super::introduce).
     NewNode(ProcessId),
-    /// Somebody who asks how the node is. It need not wait for a place among the clients.
+    /// A client that requests the node's status. Operators have separate connection slots.
     Operator,
 }
 
 impl Speaker {
-    /// The node that speaks; `None` for a client.
+    /// The node's id, or `None` for a client or an operator.
     pub(super) fn node(self) -> Option<ProcessId> {
         match self {
             Self::Node(node) | Self::NewNode(node) => Some(node),
@@ -51,11 +51,12 @@ impl Speaker {
 pub(super) type Answer = Result<Hello, String>;
 
 impl Hello {
-    /// Whether the other side is of the same cluster and protocol, and no node has different disks there and here.
+    /// Checks that both sides agree on the cluster's name, protocol and size, and on each node's
+    /// store.
     ///
     /// # Errors
     ///
-    /// The difference.
+    /// The first mismatch.
     pub fn check(&self, found: &Self) -> Result<(), Error> {
         if found.cluster != self.cluster {
             return Err(Error::OtherCluster {
@@ -92,7 +93,7 @@ impl Hello {
         disks.is_some_and(|(here, there)| here != there)
     }
 
-    /// This hello, as a node that keeps a roster says it to a client.
+    /// Adds the flag by which clients recognise a node that supports membership changes.
     pub(super) fn with_rosters(mut self) -> Self {
         self.disks
             .insert(HAS_ROSTERS, Incarnation::new(String::new()));
@@ -110,7 +111,7 @@ impl Hello {
     }
 }
 
-/// The frame with this first in it.
+/// Encodes the first frame of a connection: the magic bytes, the wire version and the value.
 pub(super) fn first(value: &impl Serialize) -> Result<Vec<u8>, Error> {
     let mut encoded = [NAME, &VERSION.to_le_bytes()].concat();
     postcard::to_io(value, &mut encoded).map_err(Error::NotEncoded)?;
@@ -122,7 +123,7 @@ pub(super) fn first(value: &impl Serialize) -> Result<Vec<u8>, Error> {
     }
 }
 
-/// Decodes a first frame. Refuses one of another version.
+/// Decodes the first frame of a connection. Fails if it has another wire version.
 pub(super) fn read<T: serde::de::DeserializeOwned>(frame: &[u8]) -> Result<T, Error> {
     let rest = frame.strip_prefix(NAME).ok_or(Error::Foreign)?;
     let (version, encoded) = rest.split_first_chunk().ok_or(Error::Foreign)?;

@@ -12,13 +12,14 @@ use tokio::sync::mpsc::{self, error::TrySendError};
 use super::wire::KeepAlive;
 use super::{Error, ReplyTo, frame};
 
-/// Where it goes what comes in. While an inbox is full, nothing more of its kind is read.
+/// The channels for incoming messages and requests. While a channel is full, the connections that
+/// feed it are not read.
 #[derive(Debug)]
 #[derive_where(Clone)]
 pub struct Inboxes<Message, Request> {
-    /// The messages of other nodes, each with who sent it.
+    /// Messages from peers, each with its sender.
     pub messages: mpsc::Sender<(ProcessId, Message)>,
-    /// The requests of clients, each with where its responses go.
+    /// Requests from clients, each with the outbox for its response.
     pub requests: mpsc::Sender<(ReplyTo, Request)>,
 }
 
@@ -37,7 +38,7 @@ pub(crate) trait Recipient: Send + Sync {
     fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error>;
 }
 
-/// The recipient that a node has.
+/// Decodes frames into a node's inboxes.
 pub(crate) struct Decoder<Message, Request> {
     pub(crate) inboxes: Inboxes<Message, Request>,
     pub(crate) keep_alive: Option<KeepAlive<Message>>,
@@ -61,7 +62,7 @@ where
 
     fn deliver_keep_alive(&self, from: ProcessId, head: &[u8]) {
         if let Some(message) = self.keep_alive.and_then(|keep_alive| keep_alive(head)) {
-            // The next bytes cause another one.
+            // Dropping a keep-alive is harmless, because further bytes produce another.
             let _ = self.inboxes.messages.try_send((from, message));
         }
     }

@@ -1,7 +1,9 @@
-//! The introduction of new nodes: a cluster first runs once all its nodes know each other's disks.
+//! Bootstrapping: a new cluster starts only when all nodes know the incarnations of each other's
+//! stores (their *disks*).
 //!
-//! A node whose disk was replaced has forgotten what it acknowledged. It has the same name as before, so its peers must know its disk, and it is not
-//! enough that some do: with those that do not, it could elect a leader that lacks acknowledged writes.
+//! A node whose disk was replaced has lost the writes that it acknowledged, but still has the same
+//! id. Every peer must be able to detect the replacement. Otherwise the node and the unaware peers
+//! could elect a leader that lacks acknowledged writes.
 //!
 //! ```text
 //! new node                      each other node
@@ -9,9 +11,12 @@
 //! learns the other's disk    ←  its own disk; all disks, once it has them durably
 //! ```
 //!
-//! A new node runs once every other node has accepted its disk, and it knows, durably, the disks of all. So a node that runs refuses each disk
-//! that replaces one, and a node with such a disk never runs. `tests/nodes/introductions.rs` checks that. The new node also waits until
-//! the others know all disks, so that it may go down, or another, as soon as the cluster serves.
+//! A new node runs only after every peer has accepted its disk, and it has durably recorded all
+//! disks. A running node therefore refuses any replacement disk, so a node with such a disk never
+//! runs. `tests/nodes/introductions.rs` checks this.
+//!
+//! The new node also waits until its peers know all disks, so that the cluster tolerates a failure
+//! as soon as it serves clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -35,7 +40,7 @@ use crate::tls::Principal;
 pub struct Introduction {
     /// The number of the cluster's nodes.
     nodes: usize,
-    /// The disks of the nodes that have accepted this one's, and its own.
+    /// This node's disk, and the disks of the peers that have accepted it.
     disks: Disks,
     /// The other nodes that know all disks.
     informed: BTreeSet<ProcessId>,
@@ -54,7 +59,7 @@ impl Introduction {
         }
     }
 
-    /// A node has accepted this one's disk, and has answered with `hello`.
+    /// Records that a peer has accepted this node's disk, and responded with `hello`.
     pub fn on_accepted(&mut self, by: ProcessId, hello: &Hello) {
         if let Some(disk) = hello.disks.get(&by) {
             self.disks.insert(by, disk.clone());
@@ -70,14 +75,16 @@ impl Introduction {
         (self.disks.len() == self.nodes).then_some(&self.disks)
     }
 
-    /// Whether the node need not wait for others: all know all disks, or another runs already.
+    /// Whether the node can stop waiting: every peer knows all disks, or some peer is already
+    /// running.
     pub fn is_over(&self) -> bool {
         self.is_joined || self.informed.len() + 1 == self.nodes
     }
 }
 
-/// Introduces a new node to its peers, which may be new themselves. Returns the disks of all nodes, which `keep` has made durable. Meanwhile the
-/// node answers at its own address. `hello` names its own disk.
+/// Introduces a new node to its peers, and responds to their introductions on `listener`. `hello`
+/// must contain the node's own disk. Returns the disks of all nodes, after `keep` has made them
+/// durable.
 ///
 /// # Errors
 ///
@@ -114,7 +121,7 @@ pub(crate) async fn introduce_with<E>(
                     }
                     Err(error) => {
                         let error = error.to_string();
-                        // Once for each reason.
+                        // Log only when the error changes.
                         if lock(&not_met).get(peer) != Some(&error) {
                             tracing::warn!(peer = peer.0, %address, %error, "handshake with peer failed, retrying");
                             lock(&not_met).insert(*peer, error);
@@ -159,7 +166,7 @@ async fn meet(
     if let Some(agreement) = &checks.agreement {
         match connection.exchange(&agreement.settings, settings).await {
             Ok(Some(other)) => agreement.check(peer, &other)?,
-            // A program that compares no settings closes the connection without reading them.
+            // An older release closes the connection without reading the settings.
             Ok(None) | Err(Error::Network(_)) => {}
             Err(error) => return Err(error),
         }
@@ -167,7 +174,8 @@ async fn meet(
     Ok(connection.hello)
 }
 
-/// Answers other nodes for ever, and refuses clients. `not_met` has the reasons why peers were not met.
+/// Responds to other new nodes forever, and refuses all other callers. `not_met` has the latest
+/// handshake error for each peer, to explain the refusals.
 async fn answer_all(
     listener: &dyn Accept,
     hello: &impl Fn() -> Hello,
@@ -180,7 +188,7 @@ async fn answer_all(
         Speaker::Node(node) | Speaker::NewNode(node) if !peers.contains_key(&node) => {
             Err(Error::Stranger { node })
         }
-        // A node that runs dials again until this one runs, too.
+        // A running peer keeps redialling until this node runs too.
         Speaker::Node(_) | Speaker::Client | Speaker::Operator => {
             Err(match lock(not_met).first_key_value() {
                 Some((peer, why)) => Error::NotMet {

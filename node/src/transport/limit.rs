@@ -1,4 +1,4 @@
-//! A limit for log lines about events that strangers can cause in any number.
+//! Rate-limits log lines about events that unauthenticated callers can trigger.
 
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
@@ -22,7 +22,8 @@ struct Last {
 }
 
 impl Limit {
-    /// Whether an event may be logged now: then, how many events before it were not.
+    /// Returns `None` if this event must be suppressed. Otherwise returns the number of events
+    /// suppressed since the last line.
     pub(super) fn allows(&self) -> Option<u64> {
         let mut last = lock(&self.0);
         if last.logged.is_some_and(|logged| elapsed(logged) < PAUSE) {

@@ -1,4 +1,4 @@
-//! What goes to one peer: dialled again, whenever it must be.
+//! The outbound connection to a peer.
 
 use std::convert::Infallible;
 use std::future::pending;
@@ -27,7 +27,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    /// Keeps the connection up whenever the peer is to be dialled, on its current route.
+    /// Maintains the connection while the roster requires one, and follows changes of address.
     pub(super) async fn follow(self, peers: Peers) {
         loop {
             let (address, route) = peers.until_dialled(self.peer).await;
@@ -63,7 +63,7 @@ impl Link {
                 Err(error) => error,
             }
             .to_string();
-            // Once for each reason, and not each time.
+            // Log only when the error changes.
             if error != told {
                 tracing::warn!(peer, %address, %error, "no connection to peer, retrying");
                 told = error;
@@ -73,9 +73,9 @@ impl Link {
         }
     }
 
-    /// Connects, and also returns whether the peer has accepted the additions. An older program closes
-    /// the connection at a frame that it does not know, but so does a peer that restarts. The peer
-    /// therefore counts as older only after a second attempt.
+    /// Connects, and also returns whether the peer has accepted the wire extensions. An older
+    /// release closes the connection on an unknown frame, but a restarting peer looks the same. The
+    /// peer therefore counts as older only after a second attempt.
     async fn negotiate(
         &self,
         address: &Address,
@@ -164,7 +164,8 @@ impl Link {
         }
         let program = peers.admit(self.peer, greeting)?;
         if !peers.keeps(route) {
-            // The greeting has moved one of the two nodes, and `follow` dials again.
+            // The peer's roster has changed the route, so `follow` cancels this attempt and dials
+            // again.
             return pending().await;
         }
         Ok((connection, program))
@@ -213,12 +214,13 @@ async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error 
         biased;
         error = receiver.until_invalid() => error,
         error = sender.send_all(outbox) => error,
-        // Nothing comes by a connection that this side has dialled, but its end.
+        // The peer sends nothing on this connection. Reading only detects that it has closed.
         end = rarely(receiver.next::<()>()) => end.err().unwrap_or(Error::Closed),
     }
 }
 
-/// Between half and all of it: peers that were cut off together do not dial together.
+/// Applies jitter: returns 50% to 100% of `wait`, so that peers do not all redial at once after a
+/// partition.
 fn with_chance(wait: Duration) -> Duration {
     wait.mul_f64(0.5 + fastrand::f64() / 2.0)
 }

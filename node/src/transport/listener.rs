@@ -1,4 +1,4 @@
-//! What comes in: other nodes, and clients.
+//! Inbound connections from peers and clients.
 
 use std::collections::{BTreeMap, HashMap};
 use std::future::poll_fn;
@@ -31,23 +31,25 @@ use crate::environment::{
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
 
-/// How long to wait when the system cannot accept a connection: it may lack files.
+/// The pause after a failed `accept` or `bind`, for example for lack of file descriptors.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
-/// The highest number of connections of one peer. Another one closes the oldest, which the peer has given up.
+/// The most inbound connections from one peer. A further connection evicts the oldest, which the
+/// peer has abandoned.
 pub(super) const OF_PEER_MAX: Tunable = Tunable::new("connections of a peer", 2, 4);
-/// The highest number of connections of operators. Another one closes the oldest of the identity
-/// that has the most.
+/// The most operator connections. A further one evicts the oldest connection of the identity that
+/// holds the most.
 pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators", 1, 16);
 /// The most TLS handshakes that begin before established connections are served again.
 const HANDSHAKE_BATCH: Tunable = Tunable::new("handshakes in a batch", 1, 4);
 /// The number of identities that it takes to fill all slots for clients.
 const SHARES: usize = 4;
 
-/// Listens at an address of this machine alone, unless others are [allowed](Address::is_local).
+/// Binds a listener. The address must be [local](Address::is_local), unless `allows_remote` is set.
 ///
 /// # Errors
 ///
-/// If the address can be reached from elsewhere, or is taken.
+/// If the address is not allowed or cannot be bound, or a remote name resolves only to loopback
+/// addresses.
 pub async fn bind(address: &Address, allows_remote: bool) -> Result<TcpListener, Error> {
     if !address.is_local() && !allows_remote {
         let address = address.clone();
@@ -73,7 +75,8 @@ pub async fn listen(address: &Address, allows_remote: bool) -> Result<Listener, 
     }
 }
 
-/// Waits until the node has another address than `bound`, and can listen there.
+/// Waits until the node's address differs from `bound`, and binds the new address. Retries until
+/// that succeeds.
 async fn bind_when_moved(peers: &Peers, bound: &Address) -> (Listener, Address) {
     let mut reported = None;
     loop {
@@ -114,19 +117,19 @@ type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 /// The peers that a node accepts, and the channels for their messages and for clients' requests.
 pub(super) struct Reception {
     pub(super) hello: Hello,
-    /// The connections of each peer. They take no places of clients.
+    /// The connections from each peer. They use no client slots.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
     /// The outbox for each peer.
     pub(super) outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
     /// If the members can change, `peers` has every possible id.
     pub(super) checks: Checks,
-    /// The connections of operators. They take no places of clients either.
+    /// The connections from operators. They use no client slots.
     pub(super) operators: Mutex<Slots<Option<String>>>,
-    /// The share of each identity that has connections as a client.
+    /// The quota of client slots for each connected TLS identity.
     pub(super) identities: Mutex<HashMap<String, Arc<Semaphore>>>,
-    /// The places for clients.
+    /// The connection slots for clients.
     pub(super) clients: Arc<Semaphore>,
-    /// The room for their long requests and answers.
+    /// The memory budget for clients' long requests and responses.
     pub(super) room: Room,
     /// The bytes of long requests that the inbox can still take.
     pub(super) inbox_bytes: Arc<Semaphore>,
@@ -139,7 +142,7 @@ pub(super) struct Reception {
 }
 
 impl Reception {
-    /// Receives whoever dials, for ever.
+    /// Accepts connections forever, and moves the listener when the node's address changes.
     pub(super) async fn receive_all(self: Arc<Self>, mut listener: Listener) {
         let members = self.checks.members.as_ref();
         let Some((peers, mut address)) = members.and_then(|it| Some((it, it.listens_at.clone()?)))
@@ -206,8 +209,8 @@ impl Reception {
         Ok((free.map_err(|_| Error::TooManyConnections { max })?, own))
     }
 
-    /// Keeps a removed node from calling as a client. As a peer, it still gets the roster that
-    /// tells it of its removal.
+    /// Refuses a removed node that connects as a client. It may still connect as a peer, to learn
+    /// of its removal from the roster.
     fn check_not_removed(&self, principal: Option<&Principal>) -> Result<(), Error> {
         match (principal, &self.checks.members) {
             (Some(&Principal::Node(node)), Some(peers)) if peers.roster().is_removed(node) => {
@@ -217,7 +220,7 @@ impl Reception {
         }
     }
 
-    /// Counts a connection that is refused. Logs the reason: as a detail, if there was another one just before.
+    /// Counts and logs a refused connection. Above the rate limit, it logs at debug level.
     fn refuse(&self, from: SocketAddr, error: &Error) {
         count(&self.counters.refused);
         match self.refusals.allows() {
@@ -238,7 +241,7 @@ impl Reception {
         }
     }
 
-    /// Answers a hello, and starts the task for what follows.
+    /// Completes the handshake, and spawns the task that serves the connection.
     async fn greet(self: Arc<Self>, stream: Stream, from: SocketAddr) {
         let place = OnceLock::new();
         let respond_to = |found: &Hello, principal: Option<&Principal>| match found.speaker {
@@ -252,7 +255,8 @@ impl Reception {
                     let free = self.client_slot(principal)?;
                     place.set(free).map_err(|_| Error::Closed)?;
                 } else if let Some(time) = self.checks.stall.hung_for() {
-                    // No released status has a field for this.
+                    // A hung disk is reported as a refusal, because the released status formats
+                    // have no field for it.
                     let seconds = time.as_secs();
                     return Err(Error::HungDisk { seconds });
                 }
@@ -287,7 +291,8 @@ impl Reception {
                         end = reception.receive_peer(peer, receiver, &mut sender) => end,
                     };
                     reception.end(from, end);
-                    // Until then, the peer must not take the connection for closed.
+                    // Dropping the sending half earlier would signal the end of the connection to
+                    // the peer.
                     drop(sender);
                 });
                 self.keep(&mut lock(&self.peers[&peer]), (), from, task);
@@ -396,7 +401,8 @@ impl Reception {
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        // The system keeps sending the buffered bytes of a dead process, but refuses to receive any.
+        // Progress counts only while the outbound connection is open too. The kernel keeps sending
+        // a dead process's buffers, so arriving bytes do not prove that the peer is alive.
         let on_progress = |head: &[u8]| {
             if self.outboxes[&from].is_open() {
                 self.inboxes.deliver_keep_alive(from, head);
@@ -477,7 +483,9 @@ impl Reception {
         }
     }
 
-    /// Waits until the inbox can take a request of this length, which then needs no room any more. That depends on the node, and on no client.
+    /// Waits until the inbox can take a request of this length, and then releases the request's
+    /// share of the memory budget. The wait depends only on the node, so a slow client cannot
+    /// prolong it.
     async fn admit(&self, outbox: &Arc<Outbox>, length: usize) -> ReplyTo {
         let mut bytes = None;
         if length > FREE.get() {

@@ -1,19 +1,37 @@
 //! Transport: messages between the nodes of a cluster, and requests of their clients, over TCP.
 //!
-//! A [`Transport`] is a node's end. It listens for other nodes and for clients, and dials each other node; a message
-//! goes by the connection that its sender has dialled. Messages may be lost, as the protocols allow: while a peer cannot be
-//! reached, or does not keep up, what does not fit into its [`Outbox`] is dropped and counted, and nothing grows.
+//! A [`Transport`] listens for peers and clients, and dials each peer. A message travels on the
+//! connection that its sender dialled. The protocols tolerate message loss, so each [`Outbox`] is
+//! bounded. Messages for an unreachable or slow peer are dropped and counted.
 //!
 //! The peers are either fixed, or follow a [`Roster`]: see [`Peers`].
 //! With [`Tls`], the frames travel inside TLS.
 //!
+//! **Without TLS, messages are not authenticated.** The transport validates the lengths of frames.
+//! The protocols reject numbers above 2^62, and a message can raise a term or ballot by at most
+//! 2^32, so one forged message cannot exhaust them. A plausible forgery can still change a value or
+//! hide later writes.
+//!
 //! # On the wire
 //!
-//! A *frame* is its length, four bytes, least significant first, and then so many bytes. The first frame of whoever dials is
-//! its [`Hello`]; whoever listens answers with its own, or says why not and closes. Every further frame is the
-//! [postcard] encoding of one message, request or response. A frame that is too long or malformed closes the
-//! connection that it came by, with the reason in the log, and nothing else. Nodes whose [`Wire`] needs
-//! it also negotiate control frames, which older programs do not know.
+//! A *frame* is a little-endian `u32` length, followed by that many bytes. The dialling side first
+//! sends its [`Hello`]. The listener responds with its own, or sends the reason for its refusal and
+//! closes the connection. Each later frame is the [postcard] encoding of one message, request or
+//! response. An oversized or malformed frame is logged, and closes only its own connection. Nodes
+//! whose [`Wire`] needs control frames negotiate them, because older releases do not support them.
+//!
+//! # Slow links
+//!
+//! A live TCP connection loses nothing, so a late response does not imply loss, and a partly
+//! received message shows that its sender is active.
+//!
+//! - While a long message of Raft or Multi-Paxos arrives, the transport decodes its first bytes,
+//!   and delivers its *keep-alive* to the process every 20 ms. This prevents needless elections. It
+//!   does so only while the node's own connection to that peer is open.
+//! - Raft and Multi-Paxos resend the chunks of a snapshot only after a probe shows that they were
+//!   lost.
+//! - The other built-in services rely on the transport to [drop
+//!   retransmissions](Wire::without_repeats) while the first copy is in flight.
 //!
 //! [postcard]: https://docs.rs/postcard
 
@@ -84,32 +102,31 @@ use limit::Limit;
 use room::Room;
 use slots::Slots;
 
-/// How much a node says and hears, and how long it waits.
+/// The transport's limits and timeouts.
 #[derive(Clone, Debug)]
 pub struct TransportSettings {
-    /// Bytes of the longest frame. A longer one is not sent, and not read.
+    /// The maximum size of a frame, in bytes. Longer frames are neither sent nor read.
     pub frame_max: usize,
-    /// Bytes that wait to be sent by one connection. What is more is dropped.
+    /// The size of a connection's send queue, in bytes, at which further frames are dropped.
     pub outbox_max: usize,
-    /// Connections of clients. While there are so many, further ones are refused. Peers and operators have places of their own.
-    /// With TLS, one identity may hold a quarter of them.
+    /// The most client connections. Further ones are refused. Peers and operators have separate
+    /// slots. With TLS, one identity may hold a quarter of the client slots.
     pub connections_max: usize,
-    /// Connections that have not finished their handshake. Another one closes the oldest of the
-    /// host that has the most, so that silent strangers do not keep others out.
+    /// The most connections with an unfinished handshake. A further one evicts the oldest
+    /// connection of the host that holds the most, so idle callers cannot lock others out.
     pub greetings_max: usize,
-    /// Bytes of clients' long requests, and of answers that they have not read, over all connections. A quarter is for requests that wait for the node.
-    /// When the rest is full, the slowest connection is closed.
+    /// The memory for long requests and unread responses of all clients, in bytes. A quarter is for
+    /// requests in the inbox. When the rest is full, the slowest connection is closed.
     pub clients_bytes_max: usize,
     /// The time without requests after which a client's connection is closed.
     pub idle_max: Duration,
-    /// How long it may take to connect, and each side to say its [`Hello`].
+    /// The timeout for connecting and exchanging [`Hello`]s.
     pub hello_timeout: Duration,
-    /// How long what was sent may be on its way until the connection is given up.
+    /// How long sent data may stay unacknowledged before the connection is closed.
     pub stall_timeout: Duration,
-    /// How long to wait before a peer is dialled again: at first. Then twice as long each time, up to the maximum, with some
-    /// chance.
+    /// The initial delay before redialling a peer. It doubles after each failure, and has jitter.
     pub redial_min: Duration,
-    /// How long at most.
+    /// The maximum delay before redialling a peer.
     pub redial_max: Duration,
 }
 
@@ -131,10 +148,11 @@ impl Default for TransportSettings {
 }
 
 impl TransportSettings {
-    /// The same, with no more connections of clients and strangers than fit a program that may open so many files, and has so many peers.
+    /// Lowers the limits on client connections and handshakes, so that a node with `peers` peers
+    /// stays within `files` file descriptors.
     #[must_use]
     pub fn within_files(self, files: usize, peers: usize) -> Self {
-        /// The files of the store, the runtime, the log and the metrics, with some to spare.
+        /// File descriptors for the store, the runtime, logging and metrics, with some to spare.
         const OTHERS: usize = 48;
         let reserved =
             OTHERS + listener::OPERATORS_MAX.get() + peers * (listener::OF_PEER_MAX.get() + 1);
@@ -147,7 +165,7 @@ impl TransportSettings {
         }
     }
 
-    /// Bytes of long requests in the inbox.
+    /// The maximum total size of long requests in the inbox.
     fn inbox_bytes_max(&self) -> u32 {
         u32::try_from(self.clients_bytes_max / 4)
             .unwrap_or(u32::MAX)
@@ -155,7 +173,8 @@ impl TransportSettings {
     }
 }
 
-/// The outbox for the answer to a request. Until this is dropped, the request counts as in the inbox.
+/// The outbox for the response to a request. The request counts against the inbox's byte limit
+/// until this is dropped.
 #[derive(Debug)]
 pub struct ReplyTo {
     outbox: Arc<Outbox>,
@@ -177,11 +196,11 @@ pub struct Counters {
     pub sent: AtomicU64,
     /// Messages dropped: their peer could not be reached or did not keep up, or they were too long.
     pub dropped: AtomicU64,
-    /// Messages that came in.
+    /// Messages received.
     pub received: AtomicU64,
-    /// Connections by which something came that was none of a node's or client's, or that were too many.
+    /// Inbound connections that were refused or closed because of invalid input or a limit.
     pub refused: AtomicU64,
-    /// How often a peer was dialled with success.
+    /// Successful outbound connections to peers.
     pub dialled: AtomicU64,
 }
 
@@ -194,7 +213,7 @@ pub(crate) struct Checks {
     /// Applies only if the members are fixed.
     pub(crate) agreement: Option<Agreement>,
     pub(crate) features: Features,
-    /// A node with a hung disk refuses operators, and thereby tells them.
+    /// A node reports a hung disk by refusing operator connections with that reason.
     pub(crate) stall: Stall,
 }
 
@@ -202,7 +221,7 @@ fn count(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
 }
 
-/// A node's end of all its connections. They are closed when it is dropped.
+/// All connections of a node. Dropping the transport closes them.
 #[derive(Debug)]
 pub struct Transport {
     outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
@@ -212,7 +231,8 @@ pub struct Transport {
 }
 
 impl Transport {
-    /// Listens here, and dials these peers. To be called within a runtime of tokio, whose tasks do all else.
+    /// Spawns the tasks that accept connections and dial the peers. Must be called within a tokio
+    /// runtime.
     pub fn start<Message, Request>(
         hello: &Hello,
         listener: TcpListener,
@@ -308,7 +328,8 @@ impl Transport {
         }
     }
 
-    /// Sends a peer a message, or drops it.
+    /// Queues a message for a peer. Drops it if it is too long, the peer is not connected, or the
+    /// outbox is full.
     pub fn send(&self, to: ProcessId, message: &impl Serialize) {
         self.send_with(to, message, Urgency::Now, None);
     }
@@ -318,7 +339,7 @@ impl Transport {
         self.outboxes.get(&to).is_some_and(|it| it.has_additions())
     }
 
-    /// `position` is that of [`Wire`].
+    /// `position` is the message's [`Wire::position`].
     pub(crate) fn send_with(
         &self,
         to: ProcessId,
@@ -343,7 +364,7 @@ impl Transport {
         count(&self.counters.dropped);
     }
 
-    /// Sends the messages that wait for the next one to this peer.
+    /// Sends the deferred messages for this peer.
     pub(crate) fn flush(&self, to: ProcessId) {
         self.outboxes.get(&to).inspect(|outbox| outbox.flush());
     }

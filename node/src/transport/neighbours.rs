@@ -1,4 +1,4 @@
-//! What the nodes of a cluster tell each other about their disks.
+//! The reports on disk space that nodes exchange.
 
 use std::sync::Mutex;
 
@@ -8,14 +8,14 @@ use tokio::sync::watch;
 use super::control::{Control, Report};
 use super::{Outbox, lock};
 
-/// A node's peers. One that runs an older program says nothing about its disk.
+/// The known state of a node's peers. Older releases send no reports.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Reports {
     /// The peers to which the node has a connection.
     pub(crate) connected: ProcessSet,
     /// The peers whose disks are nearly full.
     pub(crate) low: ProcessSet,
-    /// The peers that have said that theirs are not.
+    /// The peers that have reported enough free space.
     pub(crate) with_space: ProcessSet,
     /// The leaders that have no quorum without the nodes whose disks are nearly full.
     pub(crate) in_need: ProcessSet,

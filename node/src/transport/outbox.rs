@@ -1,4 +1,4 @@
-//! What waits to be sent by one connection: bytes, so many and no more.
+//! The bounded send queue of a connection.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -13,10 +13,11 @@ use super::{Error, TransportSettings, frame, lock};
 use crate::environment::Tunable;
 use crate::tls::Principal;
 
-/// Bytes of memory that stay with a connection when nothing waits, unless they would need room.
+/// The buffer capacity that an idle outbox keeps, in bytes. An outbox for a client keeps only
+/// [`FREE`].
 const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20);
 
-/// Appends a frame to these bytes, or leaves them as they are.
+/// Appends a frame to the buffer. On an error, the buffer is unchanged.
 type Encode<'a> = dyn Fn(&mut Vec<u8>) -> Result<(), Error> + 'a;
 
 /// The frames that wait to be sent by one connection. Adding a frame never waits for the network.
@@ -26,7 +27,7 @@ pub struct Outbox {
     changed: Notify,
     frame_max: usize,
     bytes_max: usize,
-    /// The room of a client's connection.
+    /// The connection's share of the memory budget, if the other side is a client.
     share: Option<Share>,
     evicted: Notify,
     /// The client, if it has connected with TLS.
@@ -41,14 +42,15 @@ struct Queue {
     is_due: bool,
     /// Whether the other side has accepted control frames and added messages.
     has_additions: bool,
-    /// `None` if repeated messages are sent.
+    /// `None` if retransmissions are not filtered.
     repeats: Option<Box<Repeats>>,
     /// Whether the frames include a mark.
     is_marked: bool,
 }
 
 impl Queue {
-    /// Replaces the frame that begins here by a mark, if it repeats one that may be on its way.
+    /// Replaces the frame at offset `begin` with a mark, if it repeats a frame that may still be in
+    /// flight.
     fn drop_repeat(&mut self, begin: usize, position: Option<u64>) {
         let (true, Some(repeats)) = (self.has_additions, &mut self.repeats) else {
             return;
@@ -74,14 +76,14 @@ pub(crate) enum Urgency {
 }
 
 impl Outbox {
-    /// Of a connection that there is.
+    /// Creates an open outbox, for an established connection.
     pub fn new(settings: &TransportSettings) -> Self {
         let outbox = Self::closed(settings);
         outbox.open(false);
         outbox
     }
 
-    /// Of a client's connection. What it does not read needs room.
+    /// The outbox for a client. Unread responses count against the memory budget `room`.
     pub(super) fn of_client(
         settings: &TransportSettings,
         room: &Room,
@@ -124,7 +126,7 @@ impl Outbox {
         }
     }
 
-    /// There is a connection now.
+    /// Starts accepting frames, once a connection is established.
     pub(super) fn open(&self, has_additions: bool) {
         let mut waiting = self.lock();
         (waiting.is_open, waiting.has_additions) = (true, has_additions);
@@ -134,7 +136,7 @@ impl Outbox {
         self.lock().is_open
     }
 
-    /// The bytes that wait.
+    /// The size of the queued frames, in bytes.
     pub(super) fn unsent(&self) -> usize {
         self.lock().frames.len()
     }
@@ -143,7 +145,7 @@ impl Outbox {
         self.lock().has_additions
     }
 
-    /// There is none any more: what waits is dropped.
+    /// Stops accepting frames, and drops the queued ones.
     pub(super) fn close(&self) {
         let mut waiting = self.lock();
         waiting.is_open = false;
@@ -153,18 +155,18 @@ impl Outbox {
         self.share.iter().for_each(Share::release);
     }
 
-    /// Closes it, because other clients need its room.
+    /// Closes the outbox, because other clients need its memory.
     pub(super) fn evict(&self) {
         self.close();
         self.evicted.notify_one();
     }
 
-    /// Waits until that happens.
+    /// Waits until [`Outbox::evict`] is called.
     pub(super) async fn evicted(&self) {
         self.evicted.notified().await;
     }
 
-    /// Counts that another buffer of the connection has changed its capacity, and makes room for it.
+    /// Charges a change in a buffer's capacity to the memory budget. Growth may evict connections.
     pub(super) fn resize(&self, from: usize, to: usize) {
         if let Some(share) = &self.share {
             share.resize(from, to);
@@ -174,11 +176,12 @@ impl Outbox {
         }
     }
 
-    /// Puts a message in, to be sent after those that wait.
+    /// Appends a message to the queue.
     ///
     /// # Errors
     ///
-    /// If it is too long, or too much waits, or there is no connection: it is dropped.
+    /// If the message is too long, the queue is full, or the connection is closed. The message is
+    /// then dropped.
     pub fn put(&self, message: &impl Serialize) -> Result<(), Error> {
         self.put_with(message, Urgency::Now, None).map(drop)
     }
@@ -231,7 +234,7 @@ impl Outbox {
         }
         let after = waiting.frames.capacity();
         let share = self.share.as_ref().filter(|_| after != before);
-        // Counted before the sender can take the frames, and shrink their buffer.
+        // Charge the growth under the lock, before the sender can take the buffer and shrink it.
         share.inspect(|share| share.resize(before, after));
         let wakes = urgency == Urgency::Now && !std::mem::replace(&mut waiting.is_due, true);
         drop(waiting);
@@ -249,7 +252,8 @@ impl Outbox {
         }
     }
 
-    /// Takes out all that waits, once something does. The bytes that are given back are used for what comes next.
+    /// Waits until frames are due, and takes all queued frames. `sent` is reused as the next
+    /// buffer.
     pub(super) async fn take(&self, mut sent: Vec<u8>) -> Vec<u8> {
         sent.clear();
         let before = sent.capacity();
@@ -261,7 +265,7 @@ impl Outbox {
         sent
     }
 
-    /// Puts what waits in the place of these bytes, and those in its place, if anything waits.
+    /// Swaps the queue's buffer with `bytes` if frames are due. Returns whether it did.
     fn swap(&self, bytes: &mut Vec<u8>) -> bool {
         let mut waiting = self.lock();
         let any_waits = std::mem::take(&mut waiting.is_due) && !waiting.frames.is_empty();

@@ -1,4 +1,8 @@
 //! The [`Peering`] of a running node, shared by its tasks, and the connections that are open.
+//!
+//! After the hello, peers exchange rosters and adopt the newer one, so a lagging follower can
+//! accept a leader that it did not know. Rosters decide only who may connect: Raft takes its
+//! quorums from the log.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -39,7 +43,7 @@ pub struct Peers {
     pub(crate) listens_at: Option<Address>,
     /// The version of the roster with that address. The listener ignores older ones.
     listens_since: u64,
-    /// The time until which the node is new.
+    /// The end of a new node's [probation](Self::with_probation).
     probation: Option<Instant>,
     shared: Arc<Shared>,
 }
@@ -52,7 +56,7 @@ struct Shared {
     /// The open connections, by number.
     connections: Mutex<BTreeMap<u64, (Route, Direction)>>,
     numbers: AtomicU64,
-    /// The peer to which this node has yielded.
+    /// The peer that knows a different store for this node, which must therefore stop.
     contradiction: SetOnce<ProcessId>,
 }
 
@@ -97,7 +101,7 @@ impl Peers {
         }
     }
 
-    /// Sets whether members may have other addresses than [local](Address::is_local) ones.
+    /// Sets whether members may have addresses that are not [local](Address::is_local).
     #[must_use]
     pub fn with_remote(self, allows_remote: bool) -> Self {
         Self {
@@ -106,7 +110,8 @@ impl Peers {
         }
     }
 
-    /// Makes the node move its listener from this address when the roster has another one for it.
+    /// Sets the listener's current address. The node moves its listener when the roster assigns it
+    /// a different address.
     #[must_use]
     pub fn with_listener_at(self, address: Address) -> Self {
         self.with_listener_since(address, 0)
@@ -154,7 +159,7 @@ impl Peers {
         sleep(FAREWELL).await;
     }
 
-    /// Waits until no relocation is pending. Returns the version of the roster that shows that.
+    /// Waits until no relocation is pending. Returns the roster's version at that time.
     pub async fn until_relocated(&self) -> u64 {
         let version = |it: &Peering| it.relocation().is_none().then(|| it.roster().version);
         self.until_some(version).await
@@ -170,7 +175,8 @@ impl Peers {
         }
     }
 
-    /// Changes the view. If that yields a newer roster, wakes the waiting tasks and has it stored.
+    /// Changes the view. If that yields a newer roster, wakes the waiting tasks and marks the
+    /// roster for saving.
     fn update(&self, change: impl FnOnce(&mut Peering)) {
         self.shared.peering.send_if_modified(|peering| {
             let before = peering.roster().version;
@@ -191,7 +197,8 @@ impl Peers {
         self.update(|peering| peering.on_applied(changes));
     }
 
-    /// Has the roster stored with the next records, which also marks the store's format.
+    /// Includes the roster in the next batch. Releases without membership changes then refuse the
+    /// store.
     pub(crate) fn save(&self) {
         self.shared.is_unsaved.store(true, Ordering::Relaxed);
     }
@@ -268,12 +275,14 @@ impl Peers {
         }
     }
 
-    /// Waits until this node must stop, and returns the peer that has contradicted it.
+    /// Waits until this node must stop because a peer knows a different store for it. Returns that
+    /// peer.
     pub(crate) async fn until_contradicted(&self) -> ProcessId {
         *self.shared.contradiction.wait().await
     }
 
-    /// Waits until the connections with a program must end because the members have changed.
+    /// Waits until the first membership change if the peer's release does not support changes, and
+    /// forever otherwise.
     pub(super) async fn until_unsupported(&self, node: ProcessId, program: Program) -> Error {
         self.until(|roster| program == Program::Outdated && roster.version > 0)
             .await;

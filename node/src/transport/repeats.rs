@@ -1,4 +1,4 @@
-//! Keeps a message from being sent again while its first copy is still on the way.
+//! Drops retransmissions of a message while its first copy is in flight.
 //!
 //! A protocol resends a message when its response is late, but a live connection loses nothing. On a
 //! slow link, the copies would delay the response further and cause more copies. A repeat is therefore
@@ -13,18 +13,19 @@ use crate::environment::Tunable;
 
 /// The number of latest messages that are always remembered.
 const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
-/// An echo does not wait for the peer's disk, so it may precede the response. After the echo, a message
-/// is therefore dropped once more for each multiple of this size, in bytes.
+/// An echo does not wait for the peer's disk, so it may precede the response. Further repeats are
+/// therefore dropped after the echo. Their number is the message's size divided by this value.
 const BYTES_PER_GRACE: Tunable = Tunable::new("bytes for each dropped repeat", 16, 1 << 15);
 const GRACE_MAX: usize = 8;
 
-/// What makes a message the repeat of another.
+/// The key by which repeats of a message are recognised.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Identity {
-    /// The hash of its bytes.
+    /// The hash of the message's bytes.
     Hash(u64),
-    /// Its position in a sequence whose receiver ignores everything behind a gap. Once a message is
-    /// sent again, all later ones must follow, or a gap would never close under load.
+    /// The message's position in a sequence whose receiver ignores everything after a gap. Once a
+    /// message is resent, all later ones must be resent too, or the gap would never close under
+    /// load.
     Position(u64),
 }
 
@@ -32,7 +33,7 @@ pub(super) enum Identity {
 struct Sent {
     /// The number of marks before the message.
     marks: u64,
-    /// How often the message is still dropped after the echo.
+    /// The number of repeats still to drop after the echo.
     grace: usize,
 }
 
@@ -74,7 +75,8 @@ impl Repeats {
         let (marks, grace) = (self.marks, (bytes / BYTES_PER_GRACE.get()).min(GRACE_MAX));
         match identity {
             Identity::Hash(hash) => self.admit_hash(hash, Sent { marks, grace }),
-            // A needless repeat would take all later messages along.
+            // Drop at least one more repeat, because a needless one also resends all later
+            // messages.
             Identity::Position(position) => {
                 let grace = grace.max(1);
                 self.admit_position(position, Sent { marks, grace })

@@ -1,8 +1,9 @@
-//! The memory for long requests and answers of all clients together.
+//! The memory budget that all clients share for long requests and responses.
 //!
-//! Each buffer of a connection has a little memory of its own, so that short requests are always served. What is more needs room. If clients waited for
-//! room, a few that send half a request, or do not read their answers, would hold up all others. So nobody waits: when the room is full, the
-//! connection is closed that has held room for the longest time without giving any back.
+//! Each buffer has a small free allowance, so short requests are always served. Any excess counts
+//! against the budget. Clients never wait for memory, because a few that send half a request or do
+//! not read their responses could then block all others. Instead, an exceeded budget evicts the
+//! connection that has held memory for the longest time without releasing any.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -11,17 +12,17 @@ use std::time::Instant;
 use super::{Outbox, lock};
 use crate::environment::{Levels, Tunable, now};
 
-/// Bytes that each buffer may have without room.
+/// The bytes of each buffer that do not count against the budget.
 pub(super) const FREE: Tunable = Tunable::new("bytes in a free buffer", 1 << 8, 1 << 14);
 
-/// Room for a number of bytes. Clones are the same room.
+/// A memory budget. Clones share it.
 #[derive(Clone, Debug)]
 pub(super) struct Room(Arc<Mutex<Holders>>);
 
 #[derive(Debug)]
 struct Holders {
     bytes_max: usize,
-    /// Bytes of all holders.
+    /// The total over all connections.
     bytes: usize,
     /// The number of the next connection.
     next: u64,
@@ -32,7 +33,7 @@ struct Holders {
 #[derive(Debug)]
 struct Holder {
     bytes: usize,
-    /// When it began to hold room, or last gave some back.
+    /// When the connection began to use the budget, or last released memory.
     since: Instant,
     outbox: Weak<Outbox>,
 }
@@ -58,7 +59,7 @@ impl Room {
         connections
     }
 
-    /// The share of a new connection: nothing yet.
+    /// Registers a new connection, with an empty share.
     pub(super) fn share(&self, outbox: Weak<Outbox>) -> Share {
         let mut holders = lock(&self.0);
         let number = holders.next;
@@ -84,7 +85,7 @@ impl Holders {
     }
 }
 
-/// The room of one connection. It is free again when this is dropped.
+/// One connection's share of the budget. Dropping it releases the share.
 #[derive(Debug)]
 pub(super) struct Share {
     room: Room,
@@ -92,7 +93,7 @@ pub(super) struct Share {
 }
 
 impl Share {
-    /// Counts that a buffer of the connection has changed its capacity.
+    /// Accounts for a change in the capacity of one of the connection's buffers.
     pub(super) fn resize(&self, from: usize, to: usize) {
         let [from, to] = [from, to].map(|bytes| bytes.saturating_sub(FREE.get()));
         if from != to {
@@ -107,7 +108,8 @@ impl Share {
         }
     }
 
-    /// Evicts connections until all fit, perhaps this one. It locks their outboxes, so the caller must not have locked its own.
+    /// Evicts connections, possibly this one, until the budget is met. This locks their outboxes,
+    /// so the caller must not hold the lock of its own.
     pub(super) fn make_room(&self) {
         while let Some(slowest) = self.remove_slowest() {
             if let Some(outbox) = slowest.outbox.upgrade() {
@@ -116,7 +118,8 @@ impl Share {
         }
     }
 
-    /// Nothing if all fit. A connection alone always fits: a small room forbids no frame.
+    /// Returns `None` if the budget is met. A sole user of the budget is never evicted, so even a
+    /// small budget admits the longest frame.
     fn remove_slowest(&self) -> Option<Holder> {
         let mut holders = lock(&self.room.0);
         if holders.bytes <= holders.bytes_max {
@@ -128,7 +131,7 @@ impl Share {
         holders.remove(slowest)
     }
 
-    /// The connection has ended: its buffers count no more.
+    /// Releases the share of a closed connection.
     pub(super) fn release(&self) {
         lock(&self.room.0).remove(self.number);
     }

@@ -24,8 +24,8 @@ impl<Source: Eq + Hash> Slots<Source> {
         }
     }
 
-    /// Adds a connection. If there are too many, ends the oldest one of the source that has the
-    /// most, and returns its address.
+    /// Adds a connection. Above the limit, evicts the oldest connection of the source that holds
+    /// the most, and returns the evicted address.
     pub(super) fn add(
         &mut self,
         source: Source,

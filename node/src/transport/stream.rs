@@ -1,4 +1,7 @@
 //! The byte stream beneath a connection's frames: TCP, with or without TLS.
+//!
+//! A listener distinguishes TLS from plain text by the first three bytes. It can therefore explain
+//! a mismatch, and accept both during a migration.
 
 use std::io::Cursor;
 use std::time::Duration;
@@ -53,7 +56,8 @@ pub(super) async fn accept(
         0 => return Err(Error::Closed),
         read => stream.read_exact(&mut head[read..]).await?,
     };
-    // A handshake record and its version. As the length of a hello, these bytes exceed the limit.
+    // The type and version of a TLS handshake record. No hello begins like this, because its length
+    // would exceed the limit.
     let is_tls = matches!(head, [22, 3, 1..=4]);
     match tls {
         Some(tls) if is_tls => {
@@ -62,7 +66,7 @@ pub(super) async fn accept(
         }
         None if is_tls => {
             let error = Error::denied("the caller uses TLS, but the node has no [tls] table");
-            // Any response that is not TLS tells the caller the cause.
+            // From any plain-text response, the caller can infer that this node does not use TLS.
             let answer = first(&Answer::Err(error.to_string()))?;
             stream.write_all(&answer).await?;
             linger(stream).await;
@@ -87,9 +91,9 @@ fn boxed((reader, writer): (impl Reader + 'static, impl Writer + 'static)) -> Ha
 }
 
 fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Error> {
-    // Frames are written many at a time.
+    // The outbox already batches frames, so Nagle's algorithm would only add delay.
     stream.set_nodelay(true)?;
-    // The system counts whole seconds.
+    // TCP keepalive has a resolution of one second.
     let silence = settings.stall_timeout.max(Duration::from_secs(1));
     let keepalive = TcpKeepalive::new()
         .with_time(silence)

@@ -6,7 +6,7 @@ use derive_where::derive_where;
 
 use super::Neighbours;
 
-/// Returns the input that stands for a long message, given the first bytes of its encoding.
+/// Derives the keep-alive for a long message from the first bytes of its encoding.
 pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
 
 /// How a node's transport treats messages of type `M`. By default, it just carries them.
@@ -14,7 +14,7 @@ pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
 pub struct Wire<M> {
     pub(crate) features: Features,
     pub(crate) keep_alive: Option<KeepAlive<M>>,
-    /// Converts a message for a peer that has not accepted the additions.
+    /// Converts a message for a peer that lacks the wire extensions. A result of `None` drops it.
     pub(crate) without_additions: Option<fn(M) -> Option<M>>,
     /// The position of a message in a sequence. It identifies repeats that differ in their bytes.
     pub(crate) position: Option<fn(&M) -> Option<u64>>,

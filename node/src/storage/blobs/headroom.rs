@@ -1,7 +1,7 @@
 //! Keeps background writes within the space that [`DiskSpace`] grants them.
 //!
-//! An estimate decides whether a blob begins. The free space is checked again before each part,
-//! because the estimate can be wrong, and other programs or nodes may share the disk.
+//! A blob is written only if its estimated size fits. The free space is checked again before each
+//! part, because the estimate can be wrong, and other programs or nodes may share the disk.
 
 use std::sync::RwLock;
 
@@ -14,9 +14,9 @@ use crate::storage::log::Log;
 use crate::storage::tables::RECORDS;
 use crate::storage::{DiskSpace, Error};
 
-/// The bytes of redb's own pages that a few commits need.
+/// The space that redb needs for its own pages during a few commits, in bytes.
 const OVERHEAD: u64 = 1 << 16;
-/// The smallest gain, in bytes, for which the tables of a nearly full disk are compacted.
+/// The tables on a nearly full disk are compacted only if that frees more than this many bytes.
 const GAIN_MIN: Tunable = Tunable::new("gain of a compaction", 1 << 16, 1 << 20);
 
 /// The permission to write while the disk keeps some free space.
@@ -24,7 +24,7 @@ pub(super) struct Allowance<'a> {
     space: &'a DiskSpace,
     /// The free bytes that must remain.
     floor: u64,
-    /// The bytes that may be written, but not yet be counted by the file system.
+    /// A margin for unsynced writes that the file system may not have counted yet, in bytes.
     slack: u64,
 }
 
@@ -95,8 +95,9 @@ pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), E
     Ok(())
 }
 
-/// Whether records of this size may move from the log file to the tables, whose pages may be half
-/// empty. A few always may, because that frees the log's space.
+/// Whether the disk has space to move records of this size from the log file to the tables. The
+/// size is doubled, because pages may be half empty. A small amount is always allowed, because
+/// moving it frees the log's space.
 pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Result<bool, Error> {
     if bytes < OVERHEAD / 8 {
         return Ok(true);
@@ -107,7 +108,7 @@ pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Res
     }
 }
 
-/// The bytes that the tables occupy on the disk, and can use again. This reads all their pages.
+/// The reusable bytes in the file of the tables. Computing this reads all their pages.
 fn unused(engine: &Engine, space: &DiskSpace) -> Result<u64, Error> {
     let transaction = engine.database.begin_read()?;
     let bytes = |it: TableStats| it.stored_bytes() + it.metadata_bytes() + it.fragmented_bytes();

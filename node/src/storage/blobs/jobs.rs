@@ -12,10 +12,11 @@ use crate::environment::{Milestone, Worker, drop_in_background, reach};
 use crate::storage::engine::{Engine, shared};
 use crate::storage::{DiskSpace, Error, Reader};
 
-/// [`fold`], for the disk of some protocol.
+/// [`fold`], instantiated for one protocol's durable state.
 type Fold = fn(&Engine, ProcessId, &Order) -> Result<Box<dyn Contents>, Error>;
 
-/// The callback for a blob that is durable, with its size in bytes, or that cannot be written.
+/// Called with a blob's size in bytes once the blob is durable, or with the error of a failed
+/// write.
 type Done = Box<dyn Fn(BlobId, Result<usize, Arc<Error>>) + Send>;
 
 pub(super) enum Job {
@@ -33,7 +34,6 @@ pub(super) enum Source {
     Checkpoint(ProcessId, Fold),
 }
 
-/// The state of the thread.
 pub(super) struct Jobs {
     pub(super) engine: Arc<RwLock<Engine>>,
     pub(super) space: DiskSpace,
@@ -84,7 +84,7 @@ impl Jobs {
                 self.write(&blob, &*records)
             }
         };
-        // After a panic, the node would wait for the blob forever, while its log grows.
+        // An uncaught panic would leave the node waiting for the blob forever, while its log grows.
         match catch_unwind(AssertUnwindSafe(write)).unwrap_or(Err(Error::Panicked)) {
             _ if blob.check_wanted().is_err() => drop_in_background((blob, source)),
             Err(Error::NoRoom { room, .. }) => {
@@ -95,7 +95,7 @@ impl Jobs {
         }
     }
 
-    /// Fails with [`Error::NoRoom`] if the disk needs more free space, and then keeps no part.
+    /// If the disk lacks space, deletes the partial blob and fails with [`Error::NoRoom`].
     fn write(&self, blob: &Order, contents: &dyn Contents) -> Result<usize, Error> {
         blob.check_wanted()?;
         let size = contents.size()? as u64;
@@ -115,7 +115,7 @@ fn note(deleted: Result<(), Error>) {
     }
 }
 
-/// A thread that does one job after the other. When this is dropped, it ends, after those that it was given.
+/// A thread that runs jobs in order. Dropping the queue waits for the remaining jobs.
 #[derive(Debug)]
 pub(super) struct Queue {
     jobs: Sender<Job>,
@@ -138,13 +138,14 @@ impl Queue {
     }
 }
 
-/// The records of a checkpoint.
+/// Computes a checkpoint by replaying the log up to the reserved position.
 pub(super) fn fold<D: DiskState>(
     engine: &Engine,
     process: ProcessId,
     blob: &Order,
 ) -> Result<Box<dyn Contents>, Error> {
-    // Without the place, the log was replaced meanwhile, and the checkpoint is cancelled.
+    // A missing reservation means that the log was replaced meanwhile, which cancels the
+    // checkpoint.
     let log = Reader::new(engine, process)?.before_reserved()?;
     let mut durable = D::default();
     log.ok_or(Error::Stopped)?.visit(|record, _| {

@@ -1,8 +1,9 @@
-//! Blobs: large records and checkpoints, each written once, beside the log that refers to it.
+//! Blobs: snapshots and checkpoints, which are stored outside the log. The log refers to them.
 //!
-//! A snapshot takes seconds to write. Other records must not wait so long, and nor must the process. So a thread encodes the blob and writes it in
-//! parts, each within about a millisecond, and the log's records are written in between. A blob without a reference has no effect: after a crash it is
-//! deleted.
+//! A snapshot can take seconds to write, and must not block the process or its log. A background
+//! thread therefore encodes the blob and writes it in small transactions, with pauses for the log's
+//! writes. A blob has no effect until the log refers to it. After a crash, unreferenced blobs are
+//! deleted. `tests/nodes/blobs.rs` cuts the power after every operation.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, RwLock, Weak};
@@ -22,17 +23,16 @@ mod jobs;
 mod layout;
 mod table;
 
-/// The number of a blob in its store.
+/// Identifies a blob within its store.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct BlobId(u64);
 
 impl BlobId {
-    /// The number of the next blob.
     pub(super) fn next(&self) -> u64 {
         self.0 + 1
     }
 
-    /// The bytes of a reference, behind its version.
+    /// The encoding of a reference, after its version byte.
     pub(super) fn to_bytes(self) -> [u8; size_of::<u64>()] {
         self.0.to_le_bytes()
     }
@@ -42,7 +42,7 @@ impl BlobId {
     }
 }
 
-/// A record or a checkpoint that is a blob, or becomes one.
+/// A record or a checkpoint that is stored as a blob, or is being written as one.
 #[derive(Clone, Debug)]
 pub struct Blob<R> {
     order: Order,
@@ -51,13 +51,13 @@ pub struct Blob<R> {
     is_durable: bool,
 }
 
-/// What the thread that writes a blob knows of it, besides its contents.
+/// A request to the background thread to write a blob.
 #[derive(Clone, Debug)]
 struct Order {
     id: BlobId,
-    /// Whether the disk is left to others half of the time.
+    /// Whether the thread pauses between parts, to leave the disk to the log half of the time.
     in_background: bool,
-    /// Reset if the blob is not needed any more. Then it is written no further.
+    /// Cleared to cancel the write.
     is_wanted: Arc<AtomicBool>,
 }
 
@@ -92,12 +92,13 @@ pub struct Blobs<R> {
 }
 
 impl<R: Data> Blobs<R> {
-    /// The blobs of a process in this store, as [`Store::read_log`] has returned them. `done` is called when a blob is durable, with its size in
-    /// bytes, or when it cannot be written.
+    /// Starts the background thread. `known` has the blobs that [`Store::read_log`] returned.
+    /// `done` is called with a blob's size in bytes once the blob is durable, or with the error of
+    /// a failed write.
     ///
     /// # Panics
     ///
-    /// If the operating system has no room for a thread.
+    /// If the thread cannot be spawned.
     pub fn new(
         store: &Store,
         known: Vec<(BlobId, R)>,
@@ -138,7 +139,8 @@ impl<R: Data> Blobs<R> {
         }
     }
 
-    /// The blob of a record. It is begun if there is none: in the background, or as fast as possible.
+    /// Starts writing a record as a blob, unless that blob exists, and returns its id. With
+    /// `in_background`, the write is throttled in favour of the log.
     pub fn write(&mut self, record: &R, in_background: bool) -> BlobId {
         let is_same = |blob: &&Blob<R>| blob.record.as_ref() == Some(record);
         if let Some(blob) = self.blobs.iter().find(is_same) {
@@ -148,10 +150,11 @@ impl<R: Data> Blobs<R> {
         self.begin(Some(record.clone()), source, in_background)
     }
 
-    /// Begins a checkpoint of a process's log, in the background: the fewest records whose fold is that of all before the place that was
-    /// [reserved](super::Batch::reserve) last. The reservation must be durable.
+    /// Starts a checkpoint of a process's log in the background. The checkpoint covers all records
+    /// before the most recently [reserved](super::Batch::reserve) position. The reservation must be
+    /// durable.
     ///
-    /// The records are read back from the store, so that the process need not stand still while its state is copied.
+    /// The records are read back from the store, so the process need not pause to copy its state.
     pub fn checkpoint<D: DiskState<Record = R>>(&mut self, process: ProcessId) -> BlobId {
         self.begin(None, Source::Checkpoint(process, fold::<D>), true)
     }
@@ -180,7 +183,7 @@ impl<R: Data> Blobs<R> {
         self.delete(removed);
     }
 
-    /// A blob is durable. Returns whether it is still needed.
+    /// Marks a blob as durable. Returns whether it is still needed.
     pub fn on_durable(&mut self, id: BlobId) -> bool {
         let mut blobs = self.blobs.iter_mut();
         let blob = blobs.find(|blob| blob.order.id == id);
@@ -196,7 +199,8 @@ impl<R: Data> Blobs<R> {
         blobs.all(|blob| blob.is_durable)
     }
 
-    /// Removes all blobs but these, to which the log will refer. They stay in the store until [`Blobs::delete`].
+    /// Removes and returns all blobs except `ids`. The removed blobs stay in the store until
+    /// [`Blobs::delete`].
     pub fn keep(&mut self, ids: &[BlobId]) -> Vec<Blob<R>> {
         self.remove(|id| !ids.contains(&id))
     }
@@ -207,7 +211,8 @@ impl<R: Data> Blobs<R> {
         removed.collect()
     }
 
-    /// Deletes blobs to which no log refers durably, and all records that were replaced durably. Frees their memory.
+    /// Deletes these blobs and all durably replaced records, in the background. The durable log
+    /// must no longer refer to the blobs.
     pub fn delete(&self, blobs: Vec<Blob<R>>) {
         let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
@@ -220,7 +225,8 @@ impl<R: Data> Blobs<R> {
         self.engine.upgrade().map_or(0, |it| read(it).unwrap_or(0))
     }
 
-    /// A log refers to at most one blob. A store that cannot be read reports that elsewhere.
+    /// A log refers to at most one blob. Read errors are ignored, because the store reports them
+    /// elsewhere.
     pub(crate) fn add_levels(&self, levels: &mut Levels) {
         levels.at_most("blobs in memory", self.blobs.len() as u64, 1);
         if let Some(engine) = self.engine.upgrade()

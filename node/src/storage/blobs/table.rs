@@ -21,13 +21,16 @@ use crate::storage::log::Log;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
 use crate::storage::{DiskSpace, Error, record};
 
-/// Entries that are deleted in one transaction. Deletion must keep up with a log that is given many short records at once.
+/// The most entries that one transaction deletes. It is large, so that deletion keeps up with a log
+/// of many short records.
 const DELETED_MAX: Tunable = Tunable::new("entries in a deletion", 8, 1 << 11);
-/// Bytes of such entries.
+/// The size of deleted entries at which a transaction ends, in bytes.
 const DELETED_BYTES_MAX: Tunable = Tunable::new("bytes in a deletion", 1 << 10, 2 << 20);
-/// Pieces of a blob that are written without pauses: a short one ends soon.
+/// The number of pieces that are written before throttling begins, so that a small blob is not
+/// delayed.
 const UNPACED: Tunable = Tunable::new("pieces without a pause", 0, 1 << 7);
-/// The pause after a part that is written in the background, by the time that this took. The log grows in memory until the blob is written.
+/// The pause after each part, as a multiple of the time taken to write it. Longer pauses cost
+/// memory, because the log grows until the blob is written.
 const PAUSE: u32 = 1;
 
 /// Counts a part, and returns whether it is synced.
@@ -39,7 +42,8 @@ fn next_durability(unsynced: &mut usize) -> Durability {
     }
 }
 
-/// Leaves the disk to others half of the time, while there are any.
+/// Throttles background work to half of the disk's time. The flag is cleared at shutdown, which
+/// ends the throttling.
 #[derive(Clone, Debug)]
 pub(super) struct Pace(pub(super) Arc<AtomicBool>);
 
@@ -99,7 +103,7 @@ pub(super) fn write(
     Ok(size)
 }
 
-/// The parts of a blob that are not written yet.
+/// Buffers the encoding of a blob, and commits it one part at a time.
 pub(super) struct Parts<'a> {
     database: &'a Database,
     blob: &'a Order,
@@ -164,7 +168,6 @@ impl io::Write for Parts<'_> {
     }
 }
 
-/// Deletes a blob.
 pub(super) fn delete(database: &Database, BlobId(id): BlobId, pace: &Pace) -> Result<(), Error> {
     delete_range(database, BLOBS, (id, 0)..(id + 1, 0), pace)
 }

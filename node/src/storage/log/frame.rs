@@ -7,6 +7,9 @@
 //! The tag is the frame's position XOR the store's secret salt. A frame is therefore valid at only
 //! one position, so recycled space holds no valid frame, and no client can write a value that
 //! resembles one.
+//!
+//! Recovery stops at the first invalid frame, and searches the remaining space for a later tag,
+//! which proves damage. Chained checksums could not be followed past the damage.
 
 use std::io::{self, BufReader, Read};
 use std::ops::Range;
@@ -22,7 +25,7 @@ use crate::storage::{Disk, Error};
 
 const WORD: usize = size_of::<u64>();
 const HEADER: usize = 3 * WORD;
-/// The bytes of the shortest frame.
+/// The size of the shortest frame, in bytes.
 pub(in crate::storage) const FRAME_MIN: u64 = (HEADER + WORD) as u64;
 /// The words that are read at once.
 const BUFFER: Tunable = Tunable::new("words in a read of the log", 64, 1 << 15);

@@ -1,4 +1,5 @@
-//! The log file of store format 4. A batch costs one write and one sync.
+//! The log file of store format 4. A batch costs one write and one `fdatasync`, and a further write
+//! if its frame continues in another segment.
 //!
 //! The contents of a store are its tables, followed by the [frames](frame) of this file. The file is
 //! filled with zeros before it is used, so a sync changes no metadata of the file system. Once a
@@ -38,11 +39,11 @@ mod summary;
 const PAGE: u64 = 1 << 12;
 /// A full file doubles, but grows by at most this many bytes, because a batch waits meanwhile.
 const GROWTH_MAX: Tunable = Tunable::new("growth of the log file", 1, 2 << 20);
-/// The zeros in one write. The page cache groups data that is written together, and scans the whole
-/// group when a part is written again.
+/// The bytes of zeros in one preallocating write. Larger writes would slow later syncs: the page
+/// cache groups data that is written together, and scans the whole group when a part is rewritten.
 const ZEROS: Tunable = Tunable::new("zeros in a write", 1 << 12, 1 << 16);
 
-/// Where the frames are. Its encoding is part of store format 4.
+/// The location of the frames in the file. Its encoding is part of store format 4.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Layout {
     salt: u64,
@@ -62,7 +63,7 @@ struct State {
     has_failed: bool,
 }
 
-/// One thread may append while others read and recycle.
+/// The open log file. One thread may append while others read and recycle.
 #[derive(Debug)]
 pub(super) struct Log {
     file: Box<dyn Disk>,
@@ -71,7 +72,7 @@ pub(super) struct Log {
     reading: Mutex<()>,
     /// Held from reading the segments until their change is durable.
     resizing: Mutex<()>,
-    /// Never held while the disk is in use.
+    /// Never held during I/O.
     state: Mutex<State>,
 }
 
@@ -195,7 +196,7 @@ impl Log {
 
     /// Appends one frame, and syncs it.
     pub(super) fn append(&self, database: &Database, entries: Vec<Entry>) -> Result<(), Error> {
-        // Recycling does not move the positions from the end of the log to its limit.
+        // This copy stays valid, because concurrent recycling never remaps the free positions.
         let mut layout = self.layout()?;
         self.check_last_frame(&layout)?;
         let frame = frame::encode(layout.salt, layout.synced, &entries)?;
@@ -212,7 +213,7 @@ impl Log {
         Ok(())
     }
 
-    /// Detects an older copy of the file that was written over it, so that its inode has stayed.
+    /// Detects that the file was overwritten in place by an older copy, which keeps its inode.
     fn check_last_frame(&self, layout: &Layout) -> io::Result<()> {
         let last = lock(&self.state).last;
         match last.filter(|last| *last >= layout.segments.start()) {
@@ -261,9 +262,11 @@ impl Log {
         Ok(())
     }
 
-    /// Recycles the frames before the first live record of the process whose log was replaced last.
-    /// Live records of other processes move from those frames to the tables, as do the records in
-    /// reserved places. Nothing happens unless `fits` accepts their size in bytes.
+    /// Recycles the frames that the latest replacement of a log made obsolete: those before that
+    /// process's first live record.
+    ///
+    /// Other processes' live records in those frames move to the tables, as do the records in
+    /// reserved positions. Does nothing unless `fits` accepts their size in bytes.
     pub(super) fn recycle(
         &self,
         database: &Database,

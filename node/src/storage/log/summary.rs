@@ -8,7 +8,7 @@ use crate::storage::entry::{Begin, Entry};
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::storage) struct Summary {
-    /// The latest beginning of each process's log. It overrides that in the tables.
+    /// The latest start of each process's log. It overrides the start recorded in the tables.
     pub(in crate::storage) begins: BTreeMap<u16, Begin>,
     pub(super) roster: Option<Bytes>,
     /// The process whose log was replaced last.
