@@ -74,8 +74,9 @@ pub enum Request {
     /// Either role: abort the transaction. A coordinator aborts an undecided transaction if the
     /// protocol still allows that. A participant aborts only if it is not yet prepared.
     Abort(TransactionId),
-    /// Either role: the application has not requested a commit, and promises that it never will. Nobody will ask about the transaction,
-    /// so the process forgets it without a record. Answered by [`Output::Decided`] if the process works on it.
+    /// Either role: the application has not requested a commit, and promises that it never will.
+    /// Nobody will ask about the transaction, so the process forgets it without a record. Answered
+    /// by [`Output::Decided`] if the process works on it.
     Abandon(TransactionId),
 }
 

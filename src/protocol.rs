@@ -55,7 +55,8 @@ pub const NUMBER_MAX: u64 = 1 << 62;
 /// processes above others, each further message closes a part of the gap.
 pub const RAISE_MAX: u64 = 1 << 32;
 
-/// The most writes, or entries of a log, that a process may miss. A number that is further ahead is forged.
+/// The most writes, or entries of a log, that a process may miss. A number that is further ahead is
+/// forged.
 pub(crate) const MISSED_MAX: u64 = 1 << 48;
 
 /// Plain data that can be compared, hashed, serialised and sent between threads. Messages, records,
@@ -258,7 +259,8 @@ pub enum TimerKind {
     /// An election timeout. The process tries to become leader, which may preempt other candidates.
     /// Accurate timers start one campaign at a time.
     Campaigns {
-        /// The epoch (a term) whose leader the process waits for; 0 where leaders send no heartbeats.
+        /// The epoch (a term) whose leader the process waits for; 0 where leaders send no
+        /// heartbeats.
         epoch: u64,
     },
     /// A leader's heartbeat interval. Each heartbeat restarts the receiver's election timer, if
@@ -301,8 +303,8 @@ pub enum Input<P: Protocol + ?Sized> {
     Timeout(P::Timer),
     /// The application submits a request.
     Submit(P::Request),
-    /// All records that were written before [`Effects::report_durable`] was called with this position
-    /// are durable.
+    /// All records that were written before [`Effects::report_durable`] was called with this
+    /// position are durable.
     Durable(u64),
 }
 
@@ -314,7 +316,8 @@ pub enum Effect<P: Protocol + ?Sized> {
     /// Write a *lazy* record. It eventually becomes durable, after all earlier records. No message
     /// or output waits for it.
     Append(RecordOf<P>),
-    /// When all records so far are durable, step the process with [`Input::Durable`] of this position.
+    /// When all records so far are durable, step the process with [`Input::Durable`] of this
+    /// position.
     ReportDurable(u64),
     /// Send a message. It may be lost, duplicated or reordered.
     Send {
@@ -331,7 +334,8 @@ pub enum Effect<P: Protocol + ?Sized> {
     CancelTimer(P::Timer),
 }
 
-/// The receiver of a step's effects, in order: a list, or a driver that carries them out. See [`Effect`] for the meaning of each.
+/// The receiver of a step's effects, in order: a list, or a driver that carries them out. See
+/// [`Effect`] for the meaning of each.
 pub trait Effects<P: Protocol + ?Sized> {
     /// [`Effect::Persist`].
     fn persist(&mut self, record: RecordOf<P>);

@@ -24,8 +24,8 @@ use crate::protocol::Data;
 use crate::replicated_log::{self, StateMachine};
 use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two_phase_commit};
 
-/// The rate of the slowest supported link, in bytes per second: 2 Mbit/s, less a fifth for headers and
-/// other traffic.
+/// The rate of the slowest supported link, in bytes per second: 2 Mbit/s, less a fifth for headers
+/// and other traffic.
 pub const RATE_MIN: u32 = 200_000;
 
 /// The largest factor by which a node may stretch a resend timeout under load. Other timeouts are

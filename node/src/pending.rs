@@ -156,8 +156,8 @@ impl<R> PendingRequests<R> {
         self.bytes += bytes;
     }
 
-    /// Takes the requests that may start, oldest first, each with a new ticket. Requests that have waited for too
-    /// long get the answer `full` instead.
+    /// Takes the requests that may start, oldest first, each with a new ticket. Requests that have
+    /// waited for too long get the answer `full` instead.
     pub(crate) fn start(
         &mut self,
         mut next_ticket: impl FnMut() -> u64,

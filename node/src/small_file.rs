@@ -1,7 +1,8 @@
 //! Writes the small files beside a store or a cluster file, such as certificates and settings.
 //!
 //! A file gets its name only after its contents are durable. After a failed sync, Linux may keep
-//! serving contents that never reach the disk, so a file that is rewritten in place cannot be trusted.
+//! serving contents that never reach the disk, so a file that is rewritten in place cannot be
+//! trusted.
 //!
 //! An operator may run a command as root in the directory of a service. A replaced file therefore
 //! keeps its owner, and a new file or directory gets the owner of its directory.
@@ -45,7 +46,8 @@ pub fn sync_name(file: &Path) -> io::Result<()> {
     File::open(directory_of(file))?.sync_all()
 }
 
-/// Locks the directory of a file against other callers of this function, until the result is dropped.
+/// Locks the directory of a file against other callers of this function, until the result is
+/// dropped.
 pub fn lock_directory_of(file: &Path) -> io::Result<File> {
     let directory = File::open(directory_of(file))?;
     directory.lock()?;

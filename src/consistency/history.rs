@@ -28,8 +28,8 @@ pub struct Operation<Q, A> {
     pub returned: Option<Moment>,
     /// The request.
     pub request: Q,
-    /// The response; `None` if the outcome is unknown: the operation may have taken effect at any moment after its
-    /// invocation, or never.
+    /// The response; `None` if the outcome is unknown: the operation may have taken effect at any
+    /// moment after its invocation, or never.
     pub response: Option<A>,
 }
 

@@ -19,8 +19,8 @@ pub enum Least<T> {
     Undecided,
 }
 
-/// The least Δ, in the unit of the history's moments, for which a history is [`Consistency::DeltaAtomic`]. The budget is for each
-/// object and each Δ that is tried.
+/// The least Δ, in the unit of the history's moments, for which a history is
+/// [`Consistency::DeltaAtomic`]. The budget is for each object and each Δ that is tried.
 ///
 /// # Errors
 ///
@@ -38,7 +38,8 @@ pub fn least_delta<S: Specification>(
     })
 }
 
-/// The least k for which a history is [`Consistency::KAtomic`]. The budget is for each object and each k that is tried.
+/// The least k for which a history is [`Consistency::KAtomic`]. The budget is for each object and
+/// each k that is tried.
 ///
 /// # Errors
 ///

@@ -1,5 +1,6 @@
-//! Linearizability: each operation takes effect at one moment between its invocation and its return (Herlihy, Wing:
-//! *Linearizability: A Correctness Condition for Concurrent Objects*, TOPLAS 12(3), 1990).
+//! Linearizability: each operation takes effect at one moment between its invocation and its return
+//! (Herlihy, Wing: *Linearizability: A Correctness Condition for Concurrent Objects*, TOPLAS 12(3),
+//! 1990).
 //!
 //! Linearizability is local (their theorem 1): a history is linearizable if and only if each
 //! object's subhistory is. Objects are therefore checked separately.

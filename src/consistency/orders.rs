@@ -159,7 +159,8 @@ fn follow(chains: &mut [Chain], before: &Ancestors) {
     }
 }
 
-/// An order of the operations of all objects that extends real time, if each object is linearizable.
+/// An order of the operations of all objects that extends real time, if each object is
+/// linearizable.
 fn linearization<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],

@@ -1,5 +1,6 @@
-//! Regular and safe registers (Lamport: *On Interprocess Communication*, Distributed Computing 1, 1986, part II; for many writers
-//! Shao, Welch, Pierce, Lee: *Multiwriter Consistency Conditions for Shared Memory Registers*, SIAM J. Comput. 40(1), 2011).
+//! Regular and safe registers (Lamport: *On Interprocess Communication*, Distributed Computing 1,
+//! 1986, part II; for many writers Shao, Welch, Pierce, Lee: *Multiwriter Consistency Conditions
+//! for Shared Memory Registers*, SIAM J. Comput. 40(1), 2011).
 
 use alloc::vec;
 use alloc::vec::Vec;

@@ -403,8 +403,8 @@ fn twins<S: Specification>(operations: &[&Call<S>]) -> Vec<Option<usize>> {
     twins
 }
 
-/// Pseudo-random bits of an operation (SplitMix64: Steele, Lea, Flood: *Fast Splittable Pseudorandom Number Generators*,
-/// OOPSLA 2014).
+/// Pseudo-random bits of an operation (SplitMix64: Steele, Lea, Flood: *Fast Splittable
+/// Pseudorandom Number Generators*, OOPSLA 2014).
 pub(super) fn mark(operation: usize) -> u128 {
     let half = |seed: u64| {
         let mut bits = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15);

@@ -1,11 +1,12 @@
 //! Registers to which each value is written at most once: linearizability without a search.
 //!
-//! The operations of a value are its *cluster*: its write, and the reads that return it. A cluster's *zone* lies between the
-//! earliest return and the latest invocation of its operations. If the earliest return comes first, the register holds the
-//! value throughout the zone, which is *forward*; otherwise the zone is *backward*, and all the cluster's operations
-//! overlap at any moment of it. A history is linearizable if and only if no read precedes its value's write, no two
-//! forward zones overlap, and no backward zone lies inside a forward one (Gibbons, Korach: *Testing Shared Memories*,
-//! SIAM J. Comput. 26(4), 1997, theorem 4.2).
+//! The operations of a value are its *cluster*: its write, and the reads that return it. A
+//! cluster's *zone* lies between the earliest return and the latest invocation of its operations.
+//! If the earliest return comes first, the register holds the value throughout the zone, which is
+//! *forward*; otherwise the zone is *backward*, and all the cluster's operations overlap at any
+//! moment of it. A history is linearizable if and only if no read precedes its value's write, no
+//! two forward zones overlap, and no backward zone lies inside a forward one (Gibbons, Korach:
+//! *Testing Shared Memories*, SIAM J. Comput. 26(4), 1997, theorem 4.2).
 
 use alloc::vec;
 use alloc::vec::Vec;

@@ -53,7 +53,8 @@ pub enum Output {
         transaction: Option<TransactionId>,
         /// The outcome.
         decision: Decision,
-        /// Why the transfer was aborted, if that was decided before the participants were asked to vote.
+        /// Why the transfer was aborted, if that was decided before the participants were asked to
+        /// vote.
         obstacle: Option<Obstacle>,
     },
     /// Shard: a balance.

@@ -1,4 +1,5 @@
-//! The state of a process: its part in the protocol of atomic commit, and its role in the application.
+//! The state of a process: its part in the protocol of atomic commit, and its role in the
+//! application.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;

@@ -166,8 +166,8 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Locks the accounts, if all changes are possible. A shard gets all its work of a transaction at once, so that it can redo
-    /// the work after a crash.
+    /// Locks the accounts, if all changes are possible. A shard gets all its work of a transaction
+    /// at once, so that it can redo the work after a crash.
     fn work(&mut self, transaction: TransactionId, changes: Vec<Change>) -> Result<(), Obstacle> {
         let shard = &*self.state.role;
         if shard.work.contains_key(&transaction) {

@@ -72,8 +72,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, accepted);
     }
 
-    /// The slot up to which the log has the values of this ballot's leader: each slot is known to be
-    /// chosen, or was accepted in this ballot.
+    /// The slot up to which the log has the values of this ballot's leader: each slot is known to
+    /// be chosen, or was accepted in this ballot.
     pub(super) fn acknowledged(&self, ballot: Ballot) -> Slot {
         let acknowledges = |accepted| self.protocol.rules.acknowledges(accepted, ballot);
         self.state.log.end_of_run(self.state.commit, acknowledges)

@@ -1,7 +1,7 @@
 //! Phase 1: a candidate collects promises, and adopts the highest vote in each slot (§2.2, §3).
 //!
-//! A promise can report a long log, so the candidate fetches it in chunks, with one Prepare for each.
-//! The acceptor's votes cannot change meanwhile, unless it promises a higher ballot.
+//! A promise can report a long log, so the candidate fetches it in chunks, with one Prepare for
+//! each. The acceptor's votes cannot change meanwhile, unless it promises a higher ballot.
 
 use super::messages::NO_VOTES;
 use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot, Span};

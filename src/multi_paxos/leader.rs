@@ -68,8 +68,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Phase 2a. The leader's own vote is lazy: it is written while the entries are sent, and counts
-    /// once it is durable.
+    /// Phase 2a. The leader's own vote is lazy: it is written while the entries are sent, and
+    /// counts once it is durable.
     fn propose(&mut self, after: Slot, entries: Entries<M::Command>) {
         self.state.log.write(after, entries.clone());
         self.append(Record::Accepted { after, entries });
@@ -116,7 +116,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
         let (entries, bytes) = log.runs().slice(after + 1, bytes_max, size::<M>);
         progress.on_sent(entries.len(), bytes);
-        // Chosen slots may have earlier ballots. A follower that lacks them accepts them in this one.
+        // Chosen slots may have earlier ballots. A follower that lacks them accepts them in this
+        // one.
         let accept = Message::Accept {
             ballot: *promised,
             after,

@@ -27,8 +27,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.commit_through(self.state.log.committed());
     }
 
-    /// A server has acknowledged the slots up to `through`. The leader commits those that a quorum has
-    /// acknowledged, and returns whether there are new ones.
+    /// A server has acknowledged the slots up to `through`. The leader commits those that a quorum
+    /// has acknowledged, and returns whether there are new ones.
     pub(super) fn learn(&mut self, through: Slot) -> bool {
         let (true, Role::Leader(leader)) = (through > self.state.commit, &self.state.role) else {
             return false;

@@ -1,7 +1,7 @@
 //! An acceptor's votes: a ballot and a value for each slot.
 //!
-//! An acceptor accepts in order, so its log has no gaps. Unlike Raft's, it is never truncated, because
-//! a later slot may hold a chosen value. Ballots therefore need not ascend along it:
+//! An acceptor accepts in order, so its log has no gaps. Unlike Raft's, it is never truncated,
+//! because a later slot may hold a chosen value. Ballots therefore need not ascend along it:
 //!
 //! ```text
 //! slot       1  2  3  4

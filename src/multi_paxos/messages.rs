@@ -46,8 +46,8 @@ pub enum Message<M: StateMachine> {
         commit: Slot,
         round: u64,
     },
-    /// Phase 2b: the acceptor has accepted each slot up to `through` in this ballot, or knows that it
-    /// is chosen.
+    /// Phase 2b: the acceptor has accepted each slot up to `through` in this ballot, or knows that
+    /// it is chosen.
     Accepted {
         ballot: Ballot,
         through: Slot,

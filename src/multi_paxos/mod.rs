@@ -1,4 +1,5 @@
-//! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies them.
+//! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies
+//! them.
 //!
 //! *Sources.* L. Lamport: *Paxos Made Simple*, 2001, to which plain section numbers refer. H.
 //! Howard, R. Mortier: *Paxos vs Raft*, 2020. D. Ongaro's thesis, 2014, for reads and Pre-Vote.
@@ -18,9 +19,10 @@
 //!             Commit                              →  commits, applies
 //! ```
 //!
-//! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are fixed.
-//! Requests, timers and the driver's duties are those of [Raft](crate::raft). A driver whose peers may
-//! run version 0.1.1 sends them each message [without additions](Message::without_additions).
+//! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are
+//! fixed. Requests, timers and the driver's duties are those of [Raft](crate::raft). A driver whose
+//! peers may run version 0.1.1 sends them each message [without
+//! additions](Message::without_additions).
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -149,8 +151,8 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
-    /// Lets a leader transfer leadership (thesis §3.10). It aborts a transfer that has not succeeded
-    /// after this many heartbeats.
+    /// Lets a leader transfer leadership (thesis §3.10). It aborts a transfer that has not
+    /// succeeded after this many heartbeats.
     #[must_use]
     pub fn with_transfer(mut self, heartbeats: NonZeroU16) -> Self {
         self.transfer = Some(heartbeats);

@@ -1,9 +1,10 @@
 //! Linearizable reads without a slot (thesis §6.4).
 //!
-//! A read must see every write that was acknowledged before it began. Writes of lower ballots are among
-//! the slots that phase 1 has recovered, so the read waits until those are applied. Writes of higher
-//! ballots are ruled out once a quorum has responded to a message that the leader sent after the read
-//! began. Each request therefore begins a *round*, which messages carry and responses echo.
+//! A read must see every write that was acknowledged before it began. Writes of lower ballots are
+//! among the slots that phase 1 has recovered, so the read waits until those are applied. Writes of
+//! higher ballots are ruled out once a quorum has responded to a message that the leader sent after
+//! the read began. Each request therefore begins a *round*, which messages carry and responses
+//! echo.
 
 use alloc::vec::Vec;
 

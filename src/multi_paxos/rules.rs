@@ -147,7 +147,8 @@ pub trait Rules: Send + Sync {
         unanswered < max
     }
 
-    /// Whether a snapshot that ends at `last` is useless to a server that has committed up to `commit`.
+    /// Whether a snapshot that ends at `last` is useless to a server that has committed up to
+    /// `commit`.
     fn is_old_snapshot(&self, commit: Slot, last: Slot) -> bool {
         last <= commit
     }

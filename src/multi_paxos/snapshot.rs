@@ -1,8 +1,9 @@
 //! Snapshots: they replace the votes in chosen slots.
 //!
-//! A leader sends its snapshot to a follower that lacks such slots, as in Raft. An acceptor also sends
-//! its snapshot to a candidate that asks for them, because an empty promise would let the candidate
-//! propose other values there. Installing a snapshot keeps the promise and all later votes.
+//! A leader sends its snapshot to a follower that lacks such slots, as in Raft. An acceptor also
+//! sends its snapshot to a candidate that asks for them, because an empty promise would let the
+//! candidate propose other values there. Installing a snapshot keeps the promise and all later
+//! votes.
 
 use alloc::sync::Arc;
 
@@ -46,8 +47,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.output(Output::Compacted { last });
     }
 
-    /// The record is forced. Otherwise an acceptor could restart during a transfer, and go on with the
-    /// chunks of another snapshot of the same slots.
+    /// The record is forced. Otherwise an acceptor could restart during a transfer, and go on with
+    /// the chunks of another snapshot of the same slots.
     fn persist_snapshot(&mut self, snapshot: Arc<Snapshot<M>>) {
         self.state.snapshot = Some(Arc::clone(&snapshot));
         self.persist(Record::Snapshot(snapshot));
@@ -124,7 +125,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         (self.protocol.rules).is_old_snapshot(self.state.commit, part.last.index)
     }
 
-    /// Takes a chunk. Returns the number of the next one, or `None` if the snapshot is now installed.
+    /// Takes a chunk. Returns the number of the next one, or `None` if the snapshot is now
+    /// installed.
     fn receive(&mut self, from: ProcessId, part: Part<M>) -> Option<u64> {
         let missed = part.last.index.saturating_sub(self.state.log.last());
         if !may_have_missed(missed, self.state.promised) {
@@ -161,7 +163,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         None
     }
 
-    /// A leader begins to send a follower the latest snapshot: one chunk, until the follower responds.
+    /// A leader begins to send a follower the latest snapshot: one chunk, until the follower
+    /// responds.
     pub(super) fn begin_snapshot(&mut self, to: ProcessId) {
         if let (Role::Leader(leader), Some(snapshot)) = (&mut self.state.role, &self.state.snapshot)
         {

@@ -34,8 +34,8 @@ pub struct State<M: StateMachine> {
     pub role: Role<M>,
     /// With Pre-Vote: whether a campaign of this server has timed out since it last knew a leader.
     pub has_failed: bool,
-    /// With back-off: the number of ballots that the server has promised since it last knew a leader.
-    /// It saturates at [`State::LEADERLESS_MAX`].
+    /// With back-off: the number of ballots that the server has promised since it last knew a
+    /// leader. It saturates at [`State::LEADERLESS_MAX`].
     pub leaderless: u8,
 }
 
@@ -46,7 +46,8 @@ pub enum Role<M: StateMachine> {
     /// The server proposes nothing. It may know a leader.
     #[derive_where(default)]
     Follower(Option<ProcessId>),
-    /// With Pre-Vote: the server has answered a candidate's Prepare within the minimum election timeout.
+    /// With Pre-Vote: the server has answered a candidate's Prepare within the minimum election
+    /// timeout.
     Voter,
     /// The server has the pre-votes of these servers, including its own (thesis §9.6).
     PreCandidate(ProcessSet),

@@ -1,14 +1,16 @@
 //! Leadership transfer (thesis §3.10): a leader makes another server begin phase 1 at once.
 //!
-//! The leader refuses proposals until the target has its whole log, so that phase 1 fetches nothing.
-//! It resends `TimeoutNow` at each acknowledgement of the target, and gives up after an election timeout.
+//! The leader refuses proposals until the target has its whole log, so that phase 1 fetches
+//! nothing. It resends `TimeoutNow` at each acknowledgement of the target, and gives up after an
+//! election timeout.
 
 use super::{Ballot, Message, Role, Rules, ServerStep};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{Refusal, Request, StateMachine, Transfer};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The application requests a transfer: to the server `to`, or to the first that has the whole log.
+    /// The application requests a transfer: to the server `to`, or to the first that has the whole
+    /// log.
     pub(super) fn on_transfer(&mut self, to: Option<ProcessId>) {
         let (request, transfer) = (Request::Transfer(to), Transfer::new(to));
         let has_target = self.peers().any(|peer| transfer.allows(peer));

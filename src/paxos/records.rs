@@ -32,7 +32,8 @@ pub enum Record<V> {
     },
 }
 
-/// The state that a process recovers after a crash. A process has one role: the fields of other roles are `None`.
+/// The state that a process recovers after a crash. A process has one role: the fields of other
+/// roles are `None`.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[derive_where(Default)]
 pub struct Durable<V> {

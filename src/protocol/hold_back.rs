@@ -35,8 +35,8 @@ pub trait CarryOut<P: Protocol + ?Sized> {
     fn send(&mut self, to: ProcessId, message: P::Message);
     /// Emits an output to the application.
     fn emit(&mut self, output: P::Output);
-    /// Steps the process with [`Input::Durable`](super::Input::Durable) of this position, after everything else that is
-    /// carried out with it.
+    /// Steps the process with [`Input::Durable`](super::Input::Durable) of this position, after
+    /// everything else that is carried out with it.
     fn report_durable(&mut self, position: u64);
     /// Starts or restarts a timer.
     fn set_timer(&mut self, timer: P::Timer);

@@ -8,8 +8,9 @@ use crate::protocol::{ProcessId, Step};
 use crate::replicated_log::{SessionRules, reached_by_quorum};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// *If a majority has replicated an entry of the current term: advance the commit index to it* (Figure 2, rules for
-    /// leaders). `replicated` is the index that some server has just reached. Returns whether the commit index has advanced.
+    /// *If a majority has replicated an entry of the current term: advance the commit index to it*
+    /// (Figure 2, rules for leaders). `replicated` is the index that some server has just reached.
+    /// Returns whether the commit index has advanced.
     #[inline]
     pub(super) fn advance_commit_index(&mut self, replicated: Index) -> bool {
         replicated > *self.state.commit && self.commit_by_quorum()

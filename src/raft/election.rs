@@ -1,4 +1,5 @@
-//! Leader election: terms, votes, campaigns (§5.1, §5.2, §5.4.1), and the [extensions](super::Extensions) that keep a leader in office.
+//! Leader election: terms, votes, campaigns (§5.1, §5.2, §5.4.1), and the
+//! [extensions](super::Extensions) that keep a leader in office.
 
 use alloc::collections::VecDeque;
 use alloc::vec;
@@ -148,7 +149,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         may_ignore && !(self.protocol.rules).hears_candidates(self.state.leader(self.me).is_some())
     }
 
-    /// Rejects a request for a vote or pre-vote. The response carries this server's term, which a candidate in an earlier term adopts.
+    /// Rejects a request for a vote or pre-vote. The response carries this server's term, which a
+    /// candidate in an earlier term adopts.
     pub(super) fn refuse_vote(&mut self, from: ProcessId, request: &Message<M>) {
         let (term, granted) = (self.state.term, false);
         let refusal = match request {
@@ -158,7 +160,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, refusal);
     }
 
-    /// The server campaigns in the next term (§5.2). `request` makes the message that requests votes.
+    /// The server campaigns in the next term (§5.2). `request` makes the message that requests
+    /// votes.
     pub(super) fn become_candidate(
         &mut self,
         pre_votes: ProcessSet,
@@ -175,8 +178,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.check_votes(votes);
     }
 
-    /// A candidate requests a vote (Figure 2, RequestVote). Term and vote are durable, in one record, before the response is
-    /// sent. `is_new_term` says that the term is not persisted yet.
+    /// A candidate requests a vote (Figure 2, RequestVote). Term and vote are durable, in one
+    /// record, before the response is sent. `is_new_term` says that the term is not persisted yet.
     pub(super) fn on_request_vote(
         &mut self,
         candidate: ProcessId,
@@ -245,8 +248,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A leader sends heartbeats; or it steps down, if no quorum has responded for an election timeout (thesis §6.2).
-    /// A follower forgets a leader that was silent for the minimum election timeout (thesis §4.2.3).
+    /// A leader sends heartbeats; or it steps down, if no quorum has responded for an election
+    /// timeout (thesis §6.2). A follower forgets a leader that was silent for the minimum election
+    /// timeout (thesis §4.2.3).
     pub(super) fn on_heartbeat(&mut self) {
         let Some(mut leader) = self.as_leader() else {
             return self.become_follower(None);
@@ -270,7 +274,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Counts the heartbeats without a quorum of responses. Returns whether the leader stays in office (thesis §6.2).
+    /// Counts the heartbeats without a quorum of responses. Returns whether the leader stays in
+    /// office (thesis §6.2).
     fn leads_on(&mut self) -> bool {
         let Some(max) = self.protocol.extensions.check_quorum else {
             return true;

@@ -7,13 +7,14 @@ use core::num::NonZeroU16;
 /// keep the others from electing another.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Extensions {
-    /// Pre-vote (thesis §9.6): a server campaigns only once a quorum would vote for it. Servers that have a leader reject pre-votes.
+    /// Pre-vote (thesis §9.6): a server campaigns only once a quorum would vote for it. Servers
+    /// that have a leader reject pre-votes.
     pub pre_vote: bool,
     /// Whether a server that has a leader rejects vote requests and does not adopt a candidate's
     /// term (thesis §4.2.3).
     pub ignores_candidates: bool,
-    /// Check quorum (thesis §6.2): a leader steps down after this many heartbeats in a row without responses from a quorum. Together
-    /// they should last at least an election timeout.
+    /// Check quorum (thesis §6.2): a leader steps down after this many heartbeats in a row without
+    /// responses from a quorum. Together they should last at least an election timeout.
     pub check_quorum: Option<NonZeroU16>,
     /// Leadership transfer (thesis §3.10): a leader aborts a transfer that has not succeeded after
     /// this many heartbeats. `None` disables transfers.

@@ -42,7 +42,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// The position before the tail, or where the snapshot ends if there is no tail. The log can be sent from the next entry on.
+    /// The position before the tail, or where the snapshot ends if there is no tail. The log can be
+    /// sent from the next entry on.
     pub fn begin(&self) -> Position {
         self.begin
     }

@@ -90,8 +90,8 @@ pub enum Message<M: StateMachine> {
         /// The leader's latest read round, which the response echoes.
         round: u64,
     },
-    /// The response to [`Message::InstallSnapshot`] while chunks are missing. The response to the last one is
-    /// [`Message::Appended`].
+    /// The response to [`Message::InstallSnapshot`] while chunks are missing. The response to the
+    /// last one is [`Message::Appended`].
     Received {
         /// The follower's term.
         term: Term,
@@ -121,8 +121,9 @@ pub enum Message<M: StateMachine> {
         /// The leader's term.
         term: Term,
     },
-    /// The response to [`Message::AppendEntries`], [`Message::Commit`] and [`Message::InstallSnapshot`] of an earlier term (Figure 2,
-    /// AppendEntries 1). It has no index and no read round, because those of the request belong to that earlier term.
+    /// The response to [`Message::AppendEntries`], [`Message::Commit`] and
+    /// [`Message::InstallSnapshot`] of an earlier term (Figure 2, AppendEntries 1). It has no index
+    /// and no read round, because those of the request belong to that earlier term.
     StaleTerm {
         /// The term of the server that responds.
         term: Term,

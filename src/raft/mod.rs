@@ -404,7 +404,8 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         state.timers(self.has_minimum_timeout).to_vec()
     }
 
-    /// Heartbeats of a leader restart the election timers of its term, and those of earlier terms (§5.2).
+    /// Heartbeats of a leader restart the election timers of its term, and those of earlier terms
+    /// (§5.2).
     fn timer_kind(&self, state: &State<M>, timer: &Timer) -> TimerKind {
         let epoch = state.term;
         match (timer, &state.role) {

@@ -14,7 +14,8 @@ use crate::protocol::{DiskState, Permute, ProcessId};
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Record<M: StateMachine> {
-    /// The current term and the vote in it, in one record: a vote is never durable without its term.
+    /// The current term and the vote in it, in one record: a vote is never durable without its
+    /// term.
     Term {
         /// The current term.
         term: Term,
@@ -43,7 +44,8 @@ pub enum Record<M: StateMachine> {
     },
 }
 
-/// The state that a server recovers after a crash: the persistent state of Figure 2, and the snapshot.
+/// The state that a server recovers after a crash: the persistent state of Figure 2, and the
+/// snapshot.
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 pub struct Durable<M: StateMachine> {

@@ -1,12 +1,14 @@
-//! Log replication: a leader makes its followers' logs agree with its own (§5.3; Figure 2, AppendEntries).
+//! Log replication: a leader makes its followers' logs agree with its own (§5.3; Figure 2,
+//! AppendEntries).
 //!
 //! The leader's handlers come first: proposals, sending, and responses. The follower's handlers
 //! come last.
 //!
 //! # When the logs disagree
 //!
-//! A follower rejects entries whose predecessor it does not have. Its response is a hint by which the leader skips a whole term
-//! instead of a single entry (§5.3, the last paragraph). The numbers are the entries' terms:
+//! A follower rejects entries whose predecessor it does not have. Its response is a hint by which
+//! the leader skips a whole term instead of a single entry (§5.3, the last paragraph). The numbers
+//! are the entries' terms:
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9
@@ -19,8 +21,8 @@
 //! 5, term 2   the logs agree: entries 6 to 9 replace the follower's 6 and 7
 //! ```
 //!
-//! If the leader has no entry of the conflicting term, all of the follower's entries of that term are wrong: the next entry to
-//! send is `first`.
+//! If the leader has no entry of the conflicting term, all of the follower's entries of that term
+//! are wrong: the next entry to send is `first`.
 
 use alloc::vec::Vec;
 
@@ -61,7 +63,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Appends entries of this term. The record is lazy: the entries are sent while it is being written (thesis §10.2.1).
+    /// Appends entries of this term. The record is lazy: the entries are sent while it is being
+    /// written (thesis §10.2.1).
     pub(super) fn append_to_own_log(&mut self, entries: Vec<Entry<M::Command>>) {
         let after = self.state.log.last().index;
         let batch = Batch::new(self.state.term, entries);
@@ -71,10 +74,11 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.effects.report_durable(self.state.log.last().index);
     }
 
-    /// The leader's own log is durable up to an entry of its term: from now on the leader counts itself for that entry.
+    /// The leader's own log is durable up to an entry of its term: from now on the leader counts
+    /// itself for that entry.
     ///
-    /// Reports on entries of earlier terms cannot arrive here: they were written before the leader's vote for itself, which was
-    /// durable before any other server voted.
+    /// Reports on entries of earlier terms cannot arrive here: they were written before the
+    /// leader's vote for itself, which was durable before any other server voted.
     pub(super) fn on_durable(&mut self, index: Index) {
         let durable = &mut self.state.role.durable;
         *durable = index.max(*durable);
@@ -105,7 +109,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Sends one message with the next entries that a follower lacks, or begins to send the snapshot if the log does not have them any more.
+    /// Sends one message with the next entries that a follower lacks, or begins to send the
+    /// snapshot if the log does not have them any more.
     pub(super) fn send_entries(&mut self, to: ProcessId) {
         let InRole { log, role, .. } = &mut self.state;
         let progress = &mut role.progress[to];
@@ -221,7 +226,8 @@ impl<M: StateMachine> State<M> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// Accepts `from` as the leader of this term and restarts the election timer, or rejects a leader whose term is stale.
+    /// Accepts `from` as the leader of this term and restarts the election timer, or rejects a
+    /// leader whose term is stale.
     #[inline(always)]
     pub(super) fn follow(&mut self, from: ProcessId, term: Term) -> Option<FollowerStep<'_, M, R>> {
         if term != self.state.term {

@@ -15,7 +15,8 @@ pub(super) type FollowerStep<'a, M, R> = Step<'a, Raft<M, R>, InRole<'a, M, Foll
 /// A step of a server that leads.
 pub(super) type LeaderStep<'a, M, R> = Step<'a, Raft<M, R>, InRole<'a, M, Leader<M>>>;
 
-/// The state of a server whose role is known. A handler that has this cannot change the role, or the term.
+/// The state of a server whose role is known. A handler that has this cannot change the role, or
+/// the term.
 pub(super) struct InRole<'a, M: StateMachine, T> {
     pub term: Term,
     pub log: &'a mut Log<M::Command>,

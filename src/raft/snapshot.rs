@@ -1,4 +1,5 @@
-//! Snapshots: they replace the applied part of the log, and are sent to followers that lack it (§7).
+//! Snapshots: they replace the applied part of the log, and are sent to followers that lack it
+//! (§7).
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9

@@ -133,11 +133,14 @@ pub struct Leader<M: StateMachine> {
     pub progress: PerProcess<Progress<M>>,
     /// The reads that are pending, oldest first.
     pub reads: VecDeque<PendingReads<M>>,
-    /// The latest read round. A read begins a round; followers echo it in their responses (thesis §6.4).
+    /// The latest read round. A read begins a round; followers echo it in their responses (thesis
+    /// §6.4).
     pub round: u64,
-    /// The servers that have responded since the last heartbeat. Noted only for [`Extensions::check_quorum`](super::Extensions).
+    /// The servers that have responded since the last heartbeat. Noted only for
+    /// [`Extensions::check_quorum`](super::Extensions).
     pub heard: ProcessSet,
-    /// The number of heartbeats in a row without responses from a quorum. Counted only for [`Extensions::check_quorum`](super::Extensions).
+    /// The number of heartbeats in a row without responses from a quorum. Counted only for
+    /// [`Extensions::check_quorum`](super::Extensions).
     pub unanswered: u16,
     /// The transfer that is under way.
     pub transfer: Option<Transfer>,

@@ -1,4 +1,5 @@
-//! Leadership transfer (thesis §3.10): a leader makes another server campaign at once, instead of after an election timeout.
+//! Leadership transfer (thesis §3.10): a leader makes another server campaign at once, instead of
+//! after an election timeout.
 //!
 //! ```text
 //! client       leader                            the target
@@ -7,15 +8,17 @@
 //!              TimeoutNow                     →  campaigns at once: RequestVoteInTransfer
 //! ```
 //!
-//! Other servers grant the vote although they have a leader. The leader resends [`Message::TimeoutNow`] at each response of the target. After an
-//! election timeout it aborts the transfer, and accepts proposals again.
+//! Other servers grant the vote although they have a leader. The leader resends
+//! [`Message::TimeoutNow`] at each response of the target. After an election timeout it aborts the
+//! transfer, and accepts proposals again.
 
 use super::roles::{LeaderStep, ServerStep};
 use super::{Message, Refusal, Request, Role, Rules, StateMachine, Term, Timer, Transfer};
 use crate::protocol::{ProcessId, ProcessSet};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// The application requests a transfer: to the server `to`, or to the first that has the whole log.
+    /// The application requests a transfer: to the server `to`, or to the first that has the whole
+    /// log.
     pub(super) fn on_transfer(&mut self, to: Option<ProcessId>) {
         let request = Request::Transfer(to);
         if self.state.role.transfer.is_some() {
@@ -30,7 +33,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_heartbeats();
     }
 
-    /// A server has acknowledged entries. If it is the target and has the whole log, the leader sends it `TimeoutNow`.
+    /// A server has acknowledged entries. If it is the target and has the whole log, the leader
+    /// sends it `TimeoutNow`.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
         let Some(transfer) = self.state.role.transfer else {
             return;

@@ -53,7 +53,8 @@ pub struct Decree<V> {
 pub(super) enum PendingRequest<V> {
     /// A write: it is pending until a value is chosen.
     Write,
-    /// A read: it is pending until a value is chosen, or until a quorum of acceptors has answered that it has accepted nothing.
+    /// A read: it is pending until a value is chosen, or until a quorum of acceptors has answered
+    /// that it has accepted nothing.
     Read {
         /// The acceptors that had accepted nothing when they were polled.
         empty: ProcessSet,

@@ -50,6 +50,7 @@ pub enum Timer<K> {
         /// The timer of Paxos.
         timer: paxos::Timer,
     },
-    /// A read of this register is pending: messages may have been lost, or the proposer of a value may have failed.
+    /// A read of this register is pending: messages may have been lost, or the proposer of a value
+    /// may have failed.
     Read(K),
 }

@@ -1,6 +1,7 @@
 //! A cluster's membership, and the stages of a change (Raft §6; thesis chapter 4).
 //!
-//! Only Raft changes its members. These types are here because [`StateMachine`](super::StateMachine) names them.
+//! Only Raft changes its members. These types are here because
+//! [`StateMachine`](super::StateMachine) names them.
 //!
 //! Each stage is one entry of the log. To replace server 3 by server 4:
 //!

@@ -1,8 +1,8 @@
 //! The parts that [Raft](crate::raft) and [Multi-Paxos](crate::multi_paxos) share.
 //!
 //! Both protocols take the same [`Request`]s, replicate [`Entries`], and apply them to a
-//! [`StateMachine`] with [`Sessions`]. They have the same [`Limits`], flow control ([`Progress`]) and
-//! [`Snapshot`]s. They differ in how they elect a leader, and in what a log may overwrite.
+//! [`StateMachine`] with [`Sessions`]. They have the same [`Limits`], flow control ([`Progress`])
+//! and [`Snapshot`]s. They differ in how they elect a leader, and in what a log may overwrite.
 //!
 //! For Multi-Paxos, read *ballot* for *term* and *slot* for *index*. Section numbers refer to the
 //! Raft paper, or to Ongaro's thesis if they are marked "thesis".

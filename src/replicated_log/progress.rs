@@ -8,12 +8,14 @@ use derive_where::derive_where;
 use super::{Chunk, Index, Limits, SentSnapshot, Snapshot, StateMachine};
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 
-/// The progress of a follower's log, as its leader knows it: nextIndex and matchIndex of Figure 2, and flow control.
+/// The progress of a follower's log, as its leader knows it: nextIndex and matchIndex of Figure 2,
+/// and flow control.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 #[permute(no_ids)]
 pub struct Progress<M: StateMachine> {
-    /// The highest index up to which the follower's log is known to agree with the leader's: matchIndex.
+    /// The highest index up to which the follower's log is known to agree with the leader's:
+    /// matchIndex.
     pub matched: Index,
     /// The index of the next entry to send: nextIndex.
     pub next: Index,

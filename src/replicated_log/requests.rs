@@ -63,7 +63,8 @@ pub enum Output<M: StateMachine> {
         /// The state machine's reply.
         reply: M::Reply,
     },
-    /// A command's session has expired, or never existed, and the command is not applied. Only the leader emits this.
+    /// A command's session has expired, or never existed, and the command is not applied. Only the
+    /// leader emits this.
     Ended {
         /// The command's session and number.
         origin: Origin,
@@ -87,7 +88,8 @@ pub enum Output<M: StateMachine> {
         /// The reason.
         why: Refusal,
     },
-    /// The leader has sent a snapshot that the state machine cannot restore. The server requests it again.
+    /// The leader has sent a snapshot that the state machine cannot restore. The server requests it
+    /// again.
     Malformed {
         /// The position of the last entry that the snapshot covers.
         last: Position,
@@ -111,6 +113,7 @@ pub enum Refusal {
     },
     /// A leadership transfer is under way: retry soon.
     Transferring,
-    /// The leadership transfer has failed: there is no such target, or it was not elected within an election timeout.
+    /// The leadership transfer has failed: there is no such target, or it was not elected within an
+    /// election timeout.
     NotTransferred,
 }

@@ -1,4 +1,5 @@
-//! Consecutive entries in memory, with one term for each batch. Both protocols build their logs on this.
+//! Consecutive entries in memory, with one term for each batch. Both protocols build their logs on
+//! this.
 
 use alloc::collections::VecDeque;
 use core::hash::{Hash, Hasher};
@@ -105,7 +106,8 @@ impl<C> Runs<C> {
         }
     }
 
-    /// The entries from `from` to `through`, batch by batch, with the first index and the term of each.
+    /// The entries from `from` to `through`, batch by batch, with the first index and the term of
+    /// each.
     pub fn range(
         &self,
         from: Index,

@@ -71,7 +71,8 @@ pub(crate) fn may_have_missed(entries: u64, term: Term) -> bool {
     entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
 }
 
-/// The chunks that a follower has received of a snapshot. Volatile: a restarted follower requests all of them again.
+/// The chunks that a follower has received of a snapshot. Volatile: a restarted follower requests
+/// all of them again.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 #[permute(no_ids)]

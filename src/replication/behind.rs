@@ -49,8 +49,8 @@ impl<K: Ord> Behind<K> {
         }
     }
 
-    /// The objects to resend, each with the process that may lack it. There are at most [`RESENT_MAX`] for each process, so that one that is
-    /// down does not delay the others.
+    /// The objects to resend, each with the process that may lack it. There are at most
+    /// [`RESENT_MAX`] for each process, so that one that is down does not delay the others.
     pub(super) fn to_resend(&self) -> impl Iterator<Item = (ProcessId, &K)> {
         self.iter().flat_map(|(process, keys)| {
             let some = keys.iter().take(RESENT_MAX);

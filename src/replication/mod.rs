@@ -42,7 +42,8 @@ pub use repeatable::{Origin, Repeatable};
 /// from one request to the next, even across crashes.
 pub type Ticket = u64;
 
-/// A request to a replicated object. The response is an [`Output`] with the same ticket, from the same process.
+/// A request to a replicated object. The response is an [`Output`] with the same ticket, from the
+/// same process.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Request<K, W> {
     /// The request's ticket.
@@ -56,7 +57,8 @@ pub struct Request<K, W> {
 /// An operation of a replicated object.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Operation<W> {
-    /// Changes the object. The response is [`Response::Written`]; a write-once register responds with the value that it has.
+    /// Changes the object. The response is [`Response::Written`]; a write-once register responds
+    /// with the value that it has.
     Write(W),
     /// Returns the object's value. The response is [`Response::Value`].
     Read,

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::{Decision, Standing, TransactionId, Vote};
 use crate::protocol::ProcessId;
 
-/// A message between processes. Bernstein, Hadzilacos and Goodman call these VOTE-REQ, YES and NO, PRE-COMMIT, ACK, COMMIT and
-/// ABORT, UR-ELECTED, STATE-REQ, and the report of a process's state.
+/// A message between processes. Bernstein, Hadzilacos and Goodman call these VOTE-REQ, YES and NO,
+/// PRE-COMMIT, ACK, COMMIT and ABORT, UR-ELECTED, STATE-REQ, and the report of a process's state.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
     /// The coordinator asks a participant to vote.

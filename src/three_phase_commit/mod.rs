@@ -112,8 +112,8 @@ impl<R: Rules> Step<'_, ThreePhaseCommit<R>, &mut State> {
         Step::new(self.protocol, self.me, state, self.effects)
     }
 
-    /// Restores what the disk holds. A process that was undecided asks all others for the outcome. Work that was not prepared is
-    /// lost.
+    /// Restores what the disk holds. A process that was undecided asks all others for the outcome.
+    /// Work that was not prepared is lost.
     fn start(&mut self, durable: Durable) {
         if self.me == COORDINATOR {
             let epoch = self.protocol.rules.epoch(durable.epoch);

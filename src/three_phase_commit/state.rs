@@ -44,7 +44,8 @@ pub enum Progress {
 pub struct Undecided {
     /// The participants, without the coordinator.
     pub participants: BTreeSet<ProcessId>,
-    /// Whether the process is committable: it knows that all have voted Yes. Otherwise it is uncertain.
+    /// Whether the process is committable: it knows that all have voted Yes. Otherwise it is
+    /// uncertain.
     pub is_committable: bool,
     /// The coordinator that the process follows; itself, if it coordinates.
     pub coordinator: ProcessId,

@@ -1,8 +1,8 @@
-//! The termination protocol of operational processes after a failure, and the recovery of failed ones (Bernstein, Hadzilacos,
-//! Goodman 1987, §7.5).
+//! The termination protocol of operational processes after a failure, and the recovery of failed
+//! ones (Bernstein, Hadzilacos, Goodman 1987, §7.5).
 //!
-//! The operational process with the smallest id coordinates the termination. It requests the standing of all operational
-//! processes, and decides:
+//! The operational process with the smallest id coordinates the termination. It requests the
+//! standing of all operational processes, and decides:
 //!
 //! ```text
 //! rule   reports                                     decision
@@ -80,7 +80,8 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// This process coordinates the termination: it requests the standing of all operational processes.
+    /// This process coordinates the termination: it requests the standing of all operational
+    /// processes.
     fn terminate(&mut self) {
         let (me, transaction) = (self.me, self.state.id);
         let Some(undecided) = self.state.undecided() else {
@@ -94,7 +95,8 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.check_reports();
     }
 
-    /// A coordinator of the termination requests this process's standing. From now on the process ignores earlier coordinators.
+    /// A coordinator of the termination requests this process's standing. From now on the process
+    /// ignores earlier coordinators.
     pub(super) fn on_state_request(&mut self, from: ProcessId) {
         if let Some(undecided) = self.state.undecided() {
             if !self.protocol.rules.follows(!undecided.is_operational(from)) {

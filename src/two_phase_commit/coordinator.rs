@@ -35,7 +35,8 @@ pub enum Progress {
         /// The participants that have voted Yes.
         yes: BTreeSet<ProcessId>,
     },
-    /// The second phase: the decision is commit, and the coordinator is collecting acknowledgements.
+    /// The second phase: the decision is commit, and the coordinator is collecting
+    /// acknowledgements.
     Committed {
         /// The participants.
         participants: BTreeSet<ProcessId>,
@@ -162,8 +163,8 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// Begins a new epoch, and completes the commits that are on disk. Every other transaction is forgotten, which aborts it
-    /// (presumed abort).
+    /// Begins a new epoch, and completes the commits that are on disk. Every other transaction is
+    /// forgotten, which aborts it (presumed abort).
     fn start(&mut self, durable: Durable) {
         let epoch = self.protocol.rules.epoch(durable.epoch);
         self.state.epoch = epoch;

@@ -1,10 +1,10 @@
 //! Two-phase commit with presumed abort.
 //!
-//! *Sources.* C. Mohan, B. Lindsay, R. Obermarck: *Transaction Management in the R\* Distributed Database
-//! Management System*, ACM TODS 11(4), 1986 (presumed abort: §3); P. Bernstein, V. Hadzilacos,
-//! N. Goodman: *Concurrency Control and Recovery in Database Systems*, 1987, chapter 7 (two-phase commit
-//! and its timeouts: §7.4, cooperative termination: §7.4); J. Gray, L. Lamport: *Consensus on
-//! Transaction Commit*, ACM TODS 31(1), 2006.
+//! *Sources.* C. Mohan, B. Lindsay, R. Obermarck: *Transaction Management in the R\* Distributed
+//! Database Management System*, ACM TODS 11(4), 1986 (presumed abort: §3); P. Bernstein, V.
+//! Hadzilacos, N. Goodman: *Concurrency Control and Recovery in Database Systems*, 1987, chapter 7
+//! (two-phase commit and its timeouts: §7.4, cooperative termination: §7.4); J. Gray, L. Lamport:
+//! *Consensus on Transaction Commit*, ACM TODS 31(1), 2006.
 //!
 //! # One transaction
 //!
@@ -71,8 +71,8 @@ pub enum Message {
     Prepare {
         /// The transaction.
         transaction: TransactionId,
-        /// The peers that the participant may ask when in doubt: the other participants under cooperative termination, none
-        /// otherwise.
+        /// The peers that the participant may ask when in doubt: the other participants under
+        /// cooperative termination, none otherwise.
         peers: BTreeSet<ProcessId>,
         /// The watermark: the participant may forget the outcomes of all transactions below this
         /// id.
@@ -176,7 +176,8 @@ impl<R: Rules> TwoPhaseCommit<R> {
     /// Hadzilacos, Goodman 1987, §7.4).
     ///
     /// All processes must have the same setting. Turn it off only while no participant is in doubt,
-    /// because the others then stop [keeping outcomes](Rules::keeps_for_peers) for that participant.
+    /// because the others then stop [keeping outcomes](Rules::keeps_for_peers) for that
+    /// participant.
     #[must_use]
     pub fn cooperative(self, cooperative: bool) -> Self {
         Self {

@@ -12,7 +12,8 @@ use crate::protocol::{Input, Permute, ProcessId, Step};
 
 pub(super) type ParticipantStep<'a, R> = Step<'a, TwoPhaseCommit<R>, &'a mut Participant>;
 
-/// A participant's state: the transactions that it works on, is prepared for, or has finished and not retired.
+/// A participant's state: the transactions that it works on, is prepared for, or has finished and
+/// not retired.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Participant {
     /// The status of each transaction.
@@ -157,7 +158,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
         }
     }
 
-    /// Restores what the disk holds: the transactions in doubt, and the outcomes. Work that was not prepared is lost.
+    /// Restores what the disk holds: the transactions in doubt, and the outcomes. Work that was not
+    /// prepared is lost.
     fn start(&mut self, durable: Durable) {
         self.state.watermark = durable.watermark;
         self.state.statuses = durable.statuses;
@@ -249,7 +251,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
             .send_all(asked, &Message::Inquire { transaction });
     }
 
-    /// Cooperative termination: a peer is in doubt. A participant that has not voted aborts, durably, before it responds.
+    /// Cooperative termination: a peer is in doubt. A participant that has not voted aborts,
+    /// durably, before it responds.
     fn on_peer_inquire(&mut self, peer: ProcessId, transaction: TransactionId) {
         let standing = self.standing(transaction);
         // The peer may have prepared before cooperative termination was turned off.

@@ -55,14 +55,16 @@ pub enum Record {
     },
 }
 
-/// The state that a process recovers after a crash. The first two fields are a coordinator's, the last two a participant's.
+/// The state that a process recovers after a crash. The first two fields are a coordinator's, the
+/// last two a participant's.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Durable {
     /// The coordinator's last epoch, 0 if it never started.
     pub epoch: u64,
     /// The committed transactions without an End record, and their participants.
     pub committed: BTreeMap<TransactionId, BTreeSet<ProcessId>>,
-    /// The status of each transaction that a participant is prepared for, or has finished and not retired.
+    /// The status of each transaction that a participant is prepared for, or has finished and not
+    /// retired.
     pub statuses: BTreeMap<TransactionId, Status>,
     /// The watermark, zero at first.
     pub watermark: TransactionId,

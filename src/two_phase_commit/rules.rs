@@ -42,8 +42,9 @@ pub trait Rules: Send + Sync {
         Decision::Abort
     }
 
-    /// The coordinator's answer to an inquiry about a transaction in this phase; `None` if it cannot answer yet. A transaction
-    /// that it does not know has aborted or will: *presumed abort* (Mohan, Lindsay, Obermarck 1986, §3).
+    /// The coordinator's answer to an inquiry about a transaction in this phase; `None` if it
+    /// cannot answer yet. A transaction that it does not know has aborted or will: *presumed abort*
+    /// (Mohan, Lindsay, Obermarck 1986, §3).
     fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
         match phase {
             None => Some(Decision::Abort),
@@ -83,8 +84,8 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// Whether a participant must keep the outcome of a commit that only other participants have not
-    /// acknowledged. It must under cooperative termination, because they may still ask it, and
+    /// Whether a participant must keep the outcome of a commit that only other participants have
+    /// not acknowledged. It must under cooperative termination, because they may still ask it, and
     /// [`Rules::answer_peer`] presumes abort. Otherwise a participant that is down would keep all
     /// others from retiring any later transaction.
     fn keeps_for_peers(&self, is_cooperative: bool) -> bool {

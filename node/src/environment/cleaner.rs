@@ -16,7 +16,8 @@ static GARBAGE: LazyLock<Sender<Box<dyn Send>>> = LazyLock::new(|| {
     garbage
 });
 
-/// Drops a value soon. It may never be dropped if the program ends, so it must own nothing but memory.
+/// Drops a value soon. It may never be dropped if the program ends, so it must own nothing but
+/// memory.
 pub(crate) fn drop_in_background(value: impl Send + 'static) {
     if simulator().is_some() {
         return;

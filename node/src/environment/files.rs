@@ -110,7 +110,8 @@ impl FileSystem for OsFiles {
     }
 
     fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
-        // Asking for timestamps would slow every sync: Linux then updates the inode on the next write.
+        // Asking for timestamps would slow every sync: Linux then updates the inode on the next
+        // write.
         #[cfg(target_os = "linux")]
         {
             use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};

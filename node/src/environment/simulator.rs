@@ -31,7 +31,8 @@ pub enum Milestone {
     Forwarded,
     /// The node has returned free space to the file system.
     FileShrunk,
-    /// A batch has continued in another segment of the log file, which happens only after recycling.
+    /// A batch has continued in another segment of the log file, which happens only after
+    /// recycling.
     BatchSplit,
     /// The node has postponed a snapshot or a checkpoint, because its disk lacks the space.
     BlobPostponed,

@@ -71,7 +71,8 @@ impl Client {
         )
     }
 
-    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster has no membership requests.
+    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster has no membership
+    /// requests.
     ///
     /// # Panics
     ///
@@ -314,7 +315,8 @@ impl Client {
         })
     }
 
-    /// The hash of a node's map after each of its latest changes, by the index of the last applied entry.
+    /// The hash of a node's map after each of its latest changes, by the index of the last applied
+    /// entry.
     ///
     /// # Errors
     ///
@@ -402,7 +404,8 @@ impl Client {
                     Err(why) => Trouble::NoAnswer(why),
                 };
                 is_unknown |= trouble.is_unknown();
-                // The leader has aborted the transfer: the outcomes of earlier attempts are known, too.
+                // The leader has aborted the transfer: the outcomes of earlier attempts are known,
+                // too.
                 is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
                 let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
                 let is_final = has_ended

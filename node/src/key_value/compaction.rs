@@ -15,7 +15,8 @@ use super::{Command, Map, Replica, ReplicatedLog};
 use crate::environment::{Levels, drop_in_background, now};
 use crate::storage::DiskSpace;
 
-/// The committed entries that no snapshot covers. Each counts at least as its size in memory, however little it changes in the map.
+/// The committed entries that no snapshot covers. Each counts at least as its size in memory,
+/// however little it changes in the map.
 #[derive(Debug, Default)]
 struct Uncompacted {
     after: Index,

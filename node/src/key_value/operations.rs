@@ -69,7 +69,8 @@ pub enum Answer {
     },
     /// A part of a backup.
     Part(Chunk),
-    /// The [hash](super::Map::pairs_hash) of the map after each of its latest changes, with the index of the last entry that was applied then.
+    /// The [hash](super::Map::pairs_hash) of the map after each of its latest changes, with the
+    /// index of the last entry that was applied then.
     Hashes(Vec<(Index, u64)>),
 }
 

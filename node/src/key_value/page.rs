@@ -26,7 +26,8 @@ const PAIRS_MAX: Tunable = Tunable::new("pairs in a page of the map", 4, 1 << 7)
 /// A collection with more pages than this is freed in the background.
 pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
-/// A key and its value in one allocation: the hash of both, the length of the key, the key, the value.
+/// A key and its value in one allocation: the hash of both, the length of the key, the key, the
+/// value.
 #[derive(Clone)]
 struct Pair(Arc<[u8]>);
 

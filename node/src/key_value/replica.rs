@@ -74,8 +74,8 @@ pub trait ReplicatedLog {
     /// The gauges for whether the node leads, its epoch, its commit index and its last index.
     const GAUGES: [&'static str; 4];
 
-    /// Whether an election transfers entries, and may therefore need more than one election timeout.
-    /// [`ReplicatedLog::timeouts`] allows for that.
+    /// Whether an election transfers entries, and may therefore need more than one election
+    /// timeout. [`ReplicatedLog::timeouts`] allows for that.
     const HAS_LONG_ELECTIONS: bool;
 
     /// The state of the server `me`.
@@ -97,8 +97,8 @@ pub trait ReplicatedLog {
     /// The record of the pending snapshot, and the durable state after that record.
     fn compaction(&self) -> Option<(RecordOf<Self>, Self::Durable)>;
 
-    /// Whether a follower's response to its leader shows that it has lost acknowledged entries. `None`
-    /// if the message says nothing about that.
+    /// Whether a follower's response to its leader shows that it has lost acknowledged entries.
+    /// `None` if the message says nothing about that.
     fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
 
     /// Whether a message only announces the commit index. The next entries announce it too.

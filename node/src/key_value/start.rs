@@ -1,5 +1,5 @@
-//! The start of a member: it opens its store, checks that the store is its own, joins the cluster if
-//! it was added, and finds its address.
+//! The start of a member: it opens its store, checks that the store is its own, joins the cluster
+//! if it was added, and finds its address.
 
 use std::path::Path;
 use std::sync::Arc;

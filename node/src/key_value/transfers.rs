@@ -1,4 +1,5 @@
-//! Leadership transfers: those that clients request, and those of a leader that stops or lacks space.
+//! Leadership transfers: those that clients request, and those of a leader that stops or lacks
+//! space.
 
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Request, Term};

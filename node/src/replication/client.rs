@@ -61,7 +61,8 @@ impl<O: Objects> Client<O> {
     ///
     /// # Errors
     ///
-    /// If the node does not respond in time. A write that was sent is not repeated: it might take effect twice.
+    /// If the node does not respond in time. A write that was sent is not repeated: it might take
+    /// effect twice.
     pub async fn write(&self, name: String, write: O::Write) -> Result<(), CallError> {
         let operation = replication::Operation::Write(write);
         match self.request(name, operation).await? {

@@ -98,8 +98,9 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// Called just before a message is delivered to the process.
     fn arrived(&mut self, _state: &P::State, _from: ProcessId, _message: &P::Message) {}
 
-    /// Whether a message may wait a few milliseconds, to share a packet with the next one to the same
-    /// peer. The order of messages stays the same. This suits messages for which no client waits.
+    /// Whether a message may wait a few milliseconds, to share a packet with the next one to the
+    /// same peer. The order of messages stays the same. This suits messages for which no client
+    /// waits.
     fn may_wait(&self, _message: &P::Message) -> bool {
         false
     }

@@ -50,7 +50,8 @@ impl Network {
     }
 }
 
-/// The surroundings of the process: the network, the service for clients, and the trace. The service chooses how long timers run.
+/// The surroundings of the process: the network, the service for clients, and the trace. The
+/// service chooses how long timers run.
 pub(super) struct Surroundings<M, S> {
     pub(super) me: ProcessId,
     pub(super) network: Network,

@@ -122,8 +122,8 @@ pub enum Error {
     #[error("the data is damaged ({0})")]
     Damaged(String),
     /// The store is behind its high-water mark: its last commit is damaged, or the file is an older
-    /// copy, which may lack any number of commits. [`Store::gap`](super::Store::gap) measures the loss.
-    /// The store opens once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
+    /// copy, which may lack any number of commits. [`Store::gap`](super::Store::gap) measures the
+    /// loss. The store opens once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
     #[error(
         "the data is damaged or an older copy: it lacks writes that were synced and may have been acknowledged"
     )]

@@ -37,7 +37,8 @@
 //!
 //! # On disk
 //!
-//! A record is a byte with its version, followed by its [postcard] encoding. A store has three files:
+//! A record is a byte with its version, followed by its [postcard] encoding. A store has three
+//! files:
 //!
 //! * The log file, to which each batch is appended. Stores of formats 2 and 3 have none until they
 //!   are [converted](Store::add_log_file), and commit their batches to the tables instead.

@@ -21,8 +21,8 @@ use crate::compatibility::{CONTROL, NAME};
 use crate::environment::{Halves, Reader, Stream, Writer, now, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
 
-/// The size, in bytes, above which the progress of a frame is reported. Only messages with entries or
-/// values are that long.
+/// The size, in bytes, above which the progress of a frame is reported. Only messages with entries
+/// or values are that long.
 const LONG: usize = 1 << 10;
 /// The least time between two reports of a frame's progress. It is well below any election timeout.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(20);
@@ -120,7 +120,8 @@ impl Connection {
                 hello.check(&found)?;
                 Ok(Self::new(found, (receiver, sender), settings))
             };
-            // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's handshake.
+            // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's
+            // handshake.
             within(settings.hello_timeout, dial).await.map_err(explain)
         })
     }

@@ -31,7 +31,8 @@ pub(super) enum Control {
     Offer(u16),
     /// Requests an echo of this number.
     Mark(u64),
-    /// The sender has read all frames before this mark. An echo follows the sender's earlier messages.
+    /// The sender has read all frames before this mark. An echo follows the sender's earlier
+    /// messages.
     Echo(u64),
     /// The state of the sender's disk.
     Disk(Report),

@@ -20,7 +20,8 @@ pub struct Hello {
     pub protocol: String,
     /// The sender.
     pub speaker: Speaker,
-    /// The incarnations of the nodes' stores, as far as the speaker knows them. A client knows none.
+    /// The incarnations of the nodes' stores, as far as the speaker knows them. A client knows
+    /// none.
     pub disks: Disks,
 }
 

@@ -1,9 +1,9 @@
 //! Drops retransmissions of a message while its first copy is in flight.
 //!
-//! A protocol resends a message when its response is late, but a live connection loses nothing. On a
-//! slow link, the copies would delay the response further and cause more copies. A repeat is therefore
-//! dropped, and a [mark](super::control::Control::Mark) is sent in its place. Once the peer has echoed
-//! that, the next repeat is sent. To the protocol this is the loss of a message.
+//! A protocol resends a message when its response is late, but a live connection loses nothing. On
+//! a slow link, the copies would delay the response further and cause more copies. A repeat is
+//! therefore dropped, and a [mark](super::control::Control::Mark) is sent in its place. Once the
+//! peer has echoed that, the next repeat is sent. To the protocol this is the loss of a message.
 
 use std::collections::VecDeque;
 

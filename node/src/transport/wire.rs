@@ -35,9 +35,10 @@ impl Features {
 }
 
 impl<M> Wire<M> {
-    /// Drops a message that equals an earlier one on the same connection, until the peer has confirmed
-    /// that it has read the earlier one. This suits a protocol that resends after a timeout, and would
-    /// otherwise fill a slow link with copies. The protocol must tolerate the loss of repeated messages.
+    /// Drops a message that equals an earlier one on the same connection, until the peer has
+    /// confirmed that it has read the earlier one. This suits a protocol that resends after a
+    /// timeout, and would otherwise fill a slow link with copies. The protocol must tolerate the
+    /// loss of repeated messages.
     pub fn without_repeats() -> Self {
         let mut wire = Self::default();
         wire.features.drops_repeats = true;

@@ -1,8 +1,9 @@
 //! Registers on a replicated log. Each process is a [Raft](crate::raft) server that holds a replica
 //! and accepts requests.
 //!
-//! *Sources.* F. Schneider: *Implementing Fault-Tolerant Services Using the State Machine Approach*, ACM Computing Surveys 22(4),
-//! 1990; D. Ongaro: *Consensus: Bridging Theory and Practice*, Stanford, 2014, "the thesis".
+//! *Sources.* F. Schneider: *Implementing Fault-Tolerant Services Using the State Machine
+//! Approach*, ACM Computing Surveys 22(4), 1990; D. Ongaro: *Consensus: Bridging Theory and
+//! Practice*, Stanford, 2014, "the thesis".
 //!
 //! ```text
 //! client       any process                            leader
@@ -13,8 +14,9 @@
 //! Value     ←  once its replica catches up         ←  Version of the leader's replica
 //! ```
 //!
-//! Each process answers its clients from its own replica. With [`Reads::Local`] it answers reads at once: clients then see all writes in
-//! the order of the log, their own included, but a value may be stale.
+//! Each process answers its clients from its own replica. With [`Reads::Local`] it answers reads at
+//! once: clients then see all writes in the order of the log, their own included, but a value may
+//! be stale.
 //!
 //! A process resends a request after a timeout, and when it learns of a new leader. The leader does
 //! not propose a write that is already in its log.
@@ -125,8 +127,8 @@ pub struct State<K: Data, V: Data> {
     /// The reads forwarded to this leader, by process. A read's outcome is `None` until a quorum
     /// confirms the leadership. It is then the version of the leader's replica.
     pub reads: BTreeMap<ProcessId, Repeatable<Option<u64>>>,
-    /// Whether the replica has every write that this process's clients have observed. False after a restart, until the process answers a
-    /// request that went through the leader.
+    /// Whether the replica has every write that this process's clients have observed. False after a
+    /// restart, until the process answers a request that went through the leader.
     pub is_current: bool,
 }
 

@@ -110,7 +110,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// Begins a read round (ReadIndex), once for each read: the leader answers a repeated request with the same version.
+    /// Begins a read round (ReadIndex), once for each read: the leader answers a repeated request
+    /// with the same version.
     fn on_read(&mut self, origin: Origin) {
         let Origin {
             process,
@@ -197,8 +198,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// Steps the server of Raft. Then answers requests that newly applied entries allow, forwards pending requests to a new leader, and
-    /// compacts a long log.
+    /// Steps the server of Raft. Then answers requests that newly applied entries allow, forwards
+    /// pending requests to a new leader, and compacts a long log.
     fn step_server(&mut self, input: Input<Raft<Replica<K, V>>>) {
         let (committed, led_by) = (self.state.server.commit, self.leader());
         let mut own = EffectList::new();

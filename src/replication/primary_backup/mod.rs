@@ -1,7 +1,8 @@
 //! Primary–backup registers. The primary orders all writes and replicates them to the backups.
 //!
-//! *Sources.* P. Alsberg, J. Day: *A Principle for Resilient Sharing of Distributed Resources*, ICSE 1976; N. Budhiraja,
-//! K. Marzullo, F. Schneider, S. Toueg: *The Primary-Backup Approach*, in: Distributed Systems, 1993.
+//! *Sources.* P. Alsberg, J. Day: *A Principle for Resilient Sharing of Distributed Resources*,
+//! ICSE 1976; N. Budhiraja, K. Marzullo, F. Schneider, S. Toueg: *The Primary-Backup Approach*, in:
+//! Distributed Systems, 1993.
 //!
 //! ```text
 //! client       any process                primary                          backups

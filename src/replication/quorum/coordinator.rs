@@ -294,7 +294,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.emit(Output { ticket, response });
     }
 
-    /// Messages of an operation may have been lost: sends them again to the replicas that have not answered.
+    /// Messages of an operation may have been lost: sends them again to the replicas that have not
+    /// answered.
     pub(super) fn on_resend(&mut self, ticket: Ticket) {
         if self.state.pending.contains_key(&ticket) {
             self.ask(ticket);

@@ -11,7 +11,8 @@
 //!
 //! # Operations
 //!
-//! The process that takes a client's request coordinates the operation. Each version of a register has a [`Tag`]; the latest wins.
+//! The process that takes a client's request coordinates the operation. Each version of a register
+//! has a [`Tag`]; the latest wins.
 //!
 //! ```text
 //! client       coordinator                                            replicas

@@ -1,6 +1,7 @@
 //! State-based CRDTs, whose replicas converge despite lost, duplicated and reordered messages.
 //!
-//! *Source.* M. Shapiro, N. Preguiça, C. Baquero, M. Zawirski: *Conflict-free Replicated Data Types*, SSS 2011.
+//! *Source.* M. Shapiro, N. Preguiça, C. Baquero, M. Zawirski: *Conflict-free Replicated Data
+//! Types*, SSS 2011.
 //!
 //! ```text
 //! client       any process                            each other process

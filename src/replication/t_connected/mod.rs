@@ -1,8 +1,10 @@
-//! Registers that are linearizable while all messages arrive in time, and stay available while some do not.
+//! Registers that are linearizable while all messages arrive in time, and stay available while some
+//! do not.
 //!
-//! *Source.* This is a protocol for the *t-connected consistency* of S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of
-//! Consistent, Available, Partition-Tolerant Web Services*, SIGACT News 33(2), 2002, Definition 3: weaker than linearizability, and possible
-//! with timeouts.
+//! *Source.* This is a protocol for the *t-connected consistency* of S. Gilbert, N. Lynch:
+//! *Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant Web
+//! Services*, SIGACT News 33(2), 2002, Definition 3: weaker than linearizability, and possible with
+//! timeouts.
 //!
 //! ```text
 //! client       process                               centre                        other processes

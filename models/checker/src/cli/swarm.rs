@@ -67,7 +67,8 @@ impl<'a> ShortSwarm<'a> {
         json::swarm(&self.entry.presentation(), &self.report, self.seeds);
     }
 
-    /// Prints the violation and the command that repeats its walk, or the events that never occurred.
+    /// Prints the violation and the command that repeats its walk, or the events that never
+    /// occurred.
     pub fn print_violation(&self, line: &CommandLine) {
         if self.outcome() == Outcome::NotAsExpected && !self.report.shows_bug() {
             for missing in (self.report.properties.iter()).filter(|it| it.holds == Some(false)) {

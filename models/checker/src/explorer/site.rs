@@ -80,7 +80,8 @@ impl Site {
         self.serve_stateright_within(model, &Options::default())
     }
 
-    /// Like [`serve_stateright`](Self::serve_stateright), with these limits on threads, memory and time.
+    /// Like [`serve_stateright`](Self::serve_stateright), with these limits on threads, memory and
+    /// time.
     #[doc(hidden)]
     pub fn serve_stateright_within(self, model: Opened, options: &Options<'_>) -> ! {
         let settings = ServerSettings {

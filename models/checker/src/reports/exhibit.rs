@@ -107,8 +107,8 @@ pub struct FoundVerdict {
     pub vacuous: bool,
     /// The number of states that the search had visited when it reported this verdict.
     pub states: usize,
-    /// The run to a counterexample or an example, as text of [`RunNumbers`]. A liveness property that
-    /// holds with durations has its worst run.
+    /// The run to a counterexample or an example, as text of [`RunNumbers`]. A liveness property
+    /// that holds with durations has its worst run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<String>,
 }

@@ -34,9 +34,10 @@ pub struct Presentation {
     pub reasons: &'static str,
     /// The properties in the summary. A model with at most one gets a single line.
     pub headlines: Vec<Headline>,
-    /// A property that several models share. The summary gives it one line after the last of
-    /// them, which must have several headlines. In its text, `{models}` stands for the models with the worst
-    /// verdict, and `{program}` for the program's name. The line has the bounds of the last model.
+    /// A property that several models share. The summary gives it one line after the last of them,
+    /// which must have several headlines. In its text, `{models}` stands for the models with the
+    /// worst verdict, and `{program}` for the program's name. The line has the bounds of the last
+    /// model.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,

@@ -21,8 +21,8 @@ pub struct RunReport {
     pub initial: Vec<String>,
     /// Its steps.
     pub steps: Vec<StepReport>,
-    /// For an infinite run, the number of steps before its cycle. The remaining steps repeat forever.
-    /// If there are none, the run stutters in its last state.
+    /// For an infinite run, the number of steps before its cycle. The remaining steps repeat
+    /// forever. If there are none, the run stutters in its last state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cycle: Option<usize>,
 }

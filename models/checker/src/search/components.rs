@@ -23,7 +23,8 @@ pub struct FairStates {
     pub bytes_peak: usize,
 }
 
-/// Finds the fair components among the states `inside`, of those that have a state in `must`, if given.
+/// Finds the fair components among the states `inside`, of those that have a state in `must`, if
+/// given.
 pub fn fair_states(
     graph: &Graph,
     strengths: &[Strength],

@@ -176,8 +176,8 @@ impl Classes {
         })
     }
 
-    /// The strength of each class, by its number, and a rank that does not depend on the order in which
-    /// they were met.
+    /// The strength of each class, by its number, and a rank that does not depend on the order in
+    /// which they were met.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -54,8 +54,8 @@ pub enum Kind<'a> {
     EventuallyAlways,
 }
 
-/// A counterexample to a claim about fair runs: a path from an initial state, and a cycle from the end of the path. If the cycle
-/// has no steps, the run stutters there.
+/// A counterexample to a claim about fair runs: a path from an initial state, and a cycle from the
+/// end of the path. If the cycle has no steps, the run stutters there.
 #[derive(Debug)]
 pub struct Lasso {
     pub stem: Vec<Number>,

@@ -21,9 +21,9 @@ pub type Representative<S> = fn(&S) -> S;
 /// The results, apart from time and memory, do not depend on the number of threads unless a limit
 /// stops the search or the model panics. The run to a panic may vary, but its length does not.
 ///
-/// The states of an `ActorModel` are compared with `==`. So are the first 16,384 states of any other
-/// model, and all of them if two of those differ but hash alike. Otherwise `Hash` is trusted. If
-/// states hash alike, the choice among counterexamples may depend on the threads.
+/// The states of an `ActorModel` are compared with `==`. So are the first 16,384 states of any
+/// other model, and all of them if two of those differ but hash alike. Otherwise `Hash` is trusted.
+/// If states hash alike, the choice among counterexamples may depend on the threads.
 ///
 /// # Panics
 ///

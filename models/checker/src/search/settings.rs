@@ -54,10 +54,11 @@ pub struct Settings<'a> {
     /// If true, Quorate's search stops at the end of the first level on which a safety property is
     /// violated unexpectedly. The default is false.
     pub fails_fast: bool,
-    /// The seed of the first random walk. Each further walk takes the next number. The default is 0.
+    /// The seed of the first random walk. Each further walk takes the next number. The default
+    /// is 0.
     pub first_seed: u64,
-    /// Receives the number of random walks that were taken. If a walk ends the simulation by finding
-    /// a violation, it is the last of these.
+    /// Receives the number of random walks that were taken. If a walk ends the simulation by
+    /// finding a violation, it is the last of these.
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states that the search for a mutant visited.
     pub mutant_states: Option<&'a AtomicUsize>,

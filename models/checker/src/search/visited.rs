@@ -371,8 +371,8 @@ impl Visited {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
 
-    /// Gives back what the table has free, when no more states are visited. Returns how many bytes are
-    /// left.
+    /// Gives back what the table has free, when no more states are visited. Returns how many bytes
+    /// are left.
     pub fn pack(&self) -> usize {
         of_either!(&self.0, |table| table.pack())
     }
@@ -399,8 +399,8 @@ impl Visitor<'_> {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.contains(stored))
     }
 
-    /// Notes that a state is reached from a parent on the level before. Of the parents on that level the
-    /// one with the smallest number is kept.
+    /// Notes that a state is reached from a parent on the level before. Of the parents on that
+    /// level the one with the smallest number is kept.
     #[inline]
     pub fn visit(&mut self, fingerprint: Fingerprint, parent: Number) -> Visit {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.visit(stored, parent))

@@ -1,8 +1,8 @@
 //! The log file of store format 4. A batch costs one write and one `fdatasync`, and a further write
 //! if its frame continues in another segment.
 //!
-//! The contents of a store are its tables, followed by the [frames](frame) of this file. The file is
-//! filled with zeros before it is used, so a sync changes no metadata of the file system. Once a
+//! The contents of a store are its tables, followed by the [frames](frame) of this file. The file
+//! is filled with zeros before it is used, so a sync changes no metadata of the file system. Once a
 //! process's records are replaced, their [segments] are recycled. The tables hold the [`Layout`],
 //! which changes only when space is added or recycled.
 //!
@@ -84,7 +84,8 @@ pub(super) struct View<'a> {
 }
 
 impl Log {
-    /// Preallocates an empty file. The log belongs to a store once its layout is [saved](Self::save).
+    /// Preallocates an empty file. The log belongs to a store once its layout is
+    /// [saved](Self::save).
     pub(super) fn create(
         file: Box<dyn Disk>,
         room: u64,
@@ -127,8 +128,8 @@ impl Log {
         if end < layout.synced || frame::exists_after(&*file, &layout, end)? {
             return Err(Error::Damaged(describe_damage(&layout, end)));
         }
-        // The last frame may be only in the page cache. If its sync has failed, Linux has marked its
-        // pages as clean, and another sync alone would not write them.
+        // The last frame may be only in the page cache. If its sync has failed, Linux has marked
+        // its pages as clean, and another sync alone would not write them.
         if let Some(position) = last.filter(|_| end > layout.synced) {
             let frame = frame::encode(layout.salt, position, &last_entries)?;
             frame::write(&*file, &layout, position, &frame)?;

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::storage::Disk;
 
-/// The parts of the file, in the order in which the log uses them. They cover the file exactly once.
+/// The parts of the file, in the order in which the log uses them. They cover the file exactly
+/// once.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Segments {
     /// The position of the first segment's first byte, and of the first frame.

@@ -108,11 +108,12 @@ where
     /// | bounds and the boundary | apply | are lifted |
     ///
     /// After stabilisation, timers fire in *rounds*: none fires again before every timer that is
-    /// [due](ModelCheck::due) has had its turn. [`with_durations`](ModelCheck::with_durations) replaces
-    /// that assumption by the timers' own ranges. An endless exchange of messages is a violation.
+    /// [due](ModelCheck::due) has had its turn. [`with_durations`](ModelCheck::with_durations)
+    /// replaces that assumption by the timers' own ranges. An endless exchange of messages is a
+    /// violation.
     ///
-    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search. On
-    /// a duplicating network, a [`Liveness`] property needs only the search by subsumption.
+    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search.
+    /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -213,7 +214,8 @@ where
     /// set may. An accurate failure detector, for example, is not due while its peer is running.
     /// After several calls, a timer is due if all of them say so.
     ///
-    /// [With durations](Self::with_durations), a timer that expires while it is not due starts again.
+    /// [With durations](Self::with_durations), a timer that expires while it is not due starts
+    /// again.
     pub fn due(
         mut self,
         is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
@@ -225,13 +227,14 @@ where
     /// Lets the timers expire within the ranges that `set_timer` gives them, instead of in rounds.
     /// Each liveness property that holds then has its exact worst-case time.
     ///
-    /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`, both
-    /// included. One that was set earlier has any time left, from 0 to `b`. Messages take no time, so
-    /// each exchange of messages ends before the next timeout. That excludes split votes and slow links.
+    /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
+    /// both included. One that was set earlier has any time left, from 0 to `b`. Messages take no
+    /// time, so each exchange of messages ends before the next timeout. That excludes split votes
+    /// and slow links.
     ///
-    /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`, or a
-    /// duration that is no multiple of the [resolution](Self::resolution). The model's own `eventually`
-    /// properties have no worst case, and their search visits every tick.
+    /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`,
+    /// or a duration that is no multiple of the [resolution](Self::resolution). The model's own
+    /// `eventually` properties have no worst case, and their search visits every tick.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -267,7 +270,8 @@ where
     }
 
     /// Implies [`with_durations`](Self::with_durations), and sets the tick of which every duration
-    /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend on it.
+    /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend
+    /// on it.
     ///
     /// # Panics
     ///
@@ -293,7 +297,8 @@ where
 
     /// Names the messages that an actor in some state ignores from then on, so that subsumption can
     /// forget them. The search verifies this, and falls back to the full search if it is wrong. To
-    /// ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds messages.
+    /// ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds
+    /// messages.
     pub fn spent(
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
@@ -303,8 +308,9 @@ where
     }
 
     /// Also checks the invariants and [`every_change`](ModelCheck::every_change) properties after
-    /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the crashes
-    /// of all [`Liveness`] properties. A property that may read the network keeps its scope.
+    /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the
+    /// crashes of all [`Liveness`] properties. A property that may read the network keeps its
+    /// scope.
     ///
     /// That search tracks the history and the crashed actors, and explores every delivery order, so
     /// it can cost several times as much as liveness. Without [durations](Self::with_durations), it
@@ -340,10 +346,10 @@ where
         self.interchangeable_by(actors, |_| Renaming::by_rewrite())
     }
 
-    /// Declares that these actors differ only in their ids, as in
-    /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`. The search by
-    /// subsumption then visits one of the states that differ only in which actor is which. Verdicts and
-    /// worst-case times stay the same. Each call adds a set of actors.
+    /// Declares that these actors differ only in their ids, as in `.interchangeable_by(0..3, |it|
+    /// it.state(|state, to| state.renamed(to)))`. The search by subsumption then visits one of the
+    /// states that differ only in which actor is which. Verdicts and worst-case times stay the
+    /// same. Each call adds a set of actors.
     ///
     /// The search checks that each step and each property is invariant under the permutations. If
     /// one is not, the report names it, and the search runs again without symmetry. With more than
@@ -390,8 +396,8 @@ where
         self
     }
 
-    /// [`liveness`](Self::liveness) for closures without annotations, as in
-    /// `.with_liveness(|it| it.eventually_always("done", |running| running[0].1.done).within(limit))`.
+    /// [`liveness`](Self::liveness) for closures without annotations, as in `.with_liveness(|it|
+    /// it.eventually_always("done", |running| running[0].1.done).within(limit))`.
     #[track_caller]
     pub fn with_liveness(self, make: impl FnOnce(LivenessOf<A>) -> Liveness<A>) -> Self {
         self.liveness(make(LivenessOf(PhantomData)))

@@ -259,7 +259,8 @@ impl<M: Checkable> Imported<M> {
         properties
     }
 
-    /// The model for a search of these properties. It has no runs that they cannot tell from others.
+    /// The model for a search of these properties. It has no runs that they cannot tell from
+    /// others.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;

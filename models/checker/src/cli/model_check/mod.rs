@@ -32,8 +32,8 @@ mod symmetry;
 use choices::Flags;
 use imported::Imported;
 
-/// Prepares the check of an `ActorModel`. It is several times as fast as [`ModelCheck::new`] and needs
-/// less memory, because it knows the model's types. It [stops early](ModelCheck::stop_early).
+/// Prepares the check of an `ActorModel`. It is several times as fast as [`ModelCheck::new`] and
+/// needs less memory, because it knows the model's types. It [stops early](ModelCheck::stop_early).
 ///
 /// ```no_run
 /// # use quorate_checker::stateright::actor::ActorModel;
@@ -58,8 +58,8 @@ where
 }
 
 /// Runs the checker's command line on a Stateright model: `check` (the default), `simulate`,
-/// `explore` and `draw`. [`ModelCheck`] says how the model is checked. For an `ActorModel`, [`actors`]
-/// is faster.
+/// `explore` and `draw`. [`ModelCheck`] says how the model is checked. For an `ActorModel`,
+/// [`actors`] is faster.
 ///
 /// ```no_run
 /// # use quorate_checker::stateright::actor::ActorModel;
@@ -72,8 +72,8 @@ pub fn main<M: Checkable>(model: M) -> ExitCode {
     ModelCheck::new(model).main()
 }
 
-/// Checks a Stateright model in a test, and returns the report. [`ModelCheck`] says how the model is
-/// checked.
+/// Checks a Stateright model in a test, and returns the report. [`ModelCheck`] says how the model
+/// is checked.
 ///
 /// # Panics
 ///
@@ -147,8 +147,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Names the actors of an `ActorModel`, in the order of their ids. The default is `Actor::name`.
-    /// Further names are for the ids that have no actor, such as a client's.
+    /// Names the actors of an `ActorModel`, in the order of their ids. The default is
+    /// `Actor::name`. Further names are for the ids that have no actor, such as a client's.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.check.actor_names = names.into_iter().map(Into::into).collect();
         self
@@ -158,7 +158,8 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// # Panics
     ///
-    /// If another property has the same name, or after [`partial_synchrony`](Self::partial_synchrony).
+    /// If another property has the same name, or after
+    /// [`partial_synchrony`](Self::partial_synchrony).
     #[track_caller]
     pub fn property(self, property: Property<M>) -> Self {
         let name = property.name;
@@ -181,8 +182,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Adds the property that in every fair run, each `trigger` state is a `goal` state or is followed
-    /// by one.
+    /// Adds the property that in every fair run, each `trigger` state is a `goal` state or is
+    /// followed by one.
     ///
     /// # Panics
     ///
@@ -202,8 +203,8 @@ impl<M: Checkable> ModelCheck<M> {
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds the invariant "no deadlock": each state has a step to another state, unless it `is_final`.
-    /// After [`actors`], a drop or a crash does not count as a step.
+    /// Adds the invariant "no deadlock": each state has a step to another state, unless it
+    /// `is_final`. After [`actors`], a drop or a crash does not count as a step.
     ///
     /// # Panics
     ///
@@ -223,8 +224,8 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
-    /// Adds a fairness assumption. The added assumptions replace the default of a plain model. In an
-    /// `ActorModel`, the defaults still apply to the actions that no added assumption covers.
+    /// Adds a fairness assumption. The added assumptions replace the default of a plain model. In
+    /// an `ActorModel`, the defaults still apply to the actions that no added assumption covers.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
         self
@@ -264,12 +265,13 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Visits one of the states that have the same representative, on one thread. `--symmetry false`
-    /// turns this off. So does a liveness property, because symmetry can hide a cycle.
+    /// Visits one of the states that have the same representative, on one thread.
+    /// `--symmetry false` turns this off. So does a liveness property, because symmetry can hide a
+    /// cycle.
     ///
-    /// An added verdict checks that each state agrees with its representative on the state properties
-    /// and on the number of actions, and that their successors do. That detects many wrong
-    /// symmetries, but not all.
+    /// An added verdict checks that each state agrees with its representative on the state
+    /// properties and on the number of actions, and that their successors do. That detects many
+    /// wrong symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self
@@ -340,7 +342,8 @@ impl<M: Checkable> ModelCheck<M> {
         self.program().check()
     }
 
-    /// Checks every property, and returns the report. It [stops early](Self::stop_early) by default.
+    /// Checks every property, and returns the report. It [stops early](Self::stop_early) by
+    /// default.
     ///
     /// # Panics
     ///

@@ -18,7 +18,8 @@ mod view;
 pub use fairness::Actors;
 pub use view::{ActorView, is_fault};
 
-/// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have too.
+/// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have
+/// too.
 pub fn is_actor_model<M: Model>() -> bool {
     is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
 }

@@ -70,8 +70,8 @@ impl<A: Actor, H: History> Typed<A, H> {
         result
     }
 
-    /// The actors and the history of a state, with an ordered network that holds at most one envelope.
-    /// [`of`](Self::of) must not be called on the same value.
+    /// The actors and the history of a state, with an ordered network that holds at most one
+    /// envelope. [`of`](Self::of) must not be called on the same value.
     pub fn holding(
         &mut self,
         parts: &Mirrors<'_, A, H>,

@@ -3,8 +3,8 @@
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The result of `work` for each chunk of `size` items, in order. Each thread has one of the workers,
-/// and takes its chunks in order.
+/// The result of `work` for each chunk of `size` items, in order. Each thread has one of the
+/// workers, and takes its chunks in order.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

@@ -83,8 +83,8 @@ impl Part {
         None
     }
 
-    /// The run to a member, and then a cycle through it that takes each class of this part. The part
-    /// is strongly connected.
+    /// The run to a member, and then a cycle through it that takes each class of this part. The
+    /// part is strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
         let mut states = [component.way(), vec![component.node(0)]].concat();
         let whole = Self::of(component, 0..component.size());

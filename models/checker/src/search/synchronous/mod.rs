@@ -52,8 +52,8 @@ pub trait Synchronous {
     fn pending(&self, state: Node) -> Mask;
 }
 
-/// The most timeouts, and the most campaigns, while a goal is due. Those with a [`Class`] do not count
-/// if they are on a cycle.
+/// The most timeouts, and the most campaigns, while a goal is due. Those with a [`Class`] do not
+/// count if they are on a cycle.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// `MAX` if there is no limit.

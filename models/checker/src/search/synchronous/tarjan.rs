@@ -128,8 +128,8 @@ impl<E: Target> Component<'_, E> {
 }
 
 impl<E: Target> Tarjan<E> {
-    /// Finds the components that `root` reaches, and that no earlier call has found. After an error,
-    /// only [`way`](Self::way) may be called.
+    /// Finds the components that `root` reaches, and that no earlier call has found. After an
+    /// error, only [`way`](Self::way) may be called.
     pub fn visit<G: Digraph<E>>(&mut self, root: Node, graph: &mut G) -> Result<(), G::Stop> {
         if self.position(root) == UNVISITED {
             self.enter(root, graph)?;

@@ -15,7 +15,8 @@ pub type Running<'a, A> = [(Id, &'a <A as Actor>::State)];
 type OnRunning<A> = Arc<dyn Fn(&Running<'_, A>) -> bool + Send + Sync>;
 type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 
-/// A property of the runs that stabilise: see [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
+/// A property of the runs that stabilise: see
+/// [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
 /// It reads neither the network nor the history. Before stabilisation, a crashed actor counts as
 /// running, with the state that it had before the crash.
@@ -104,8 +105,8 @@ impl<A: Actor> Liveness<A> {
 
     /// Gives the runs of this property a client, so that the goal can require new work. The client
     /// first sends these envelopes at most `interval` after stabilisation, and then again at that
-    /// interval. They arrive in any order, each after the messages that the previous one has caused.
-    /// This needs [`with_durations`](crate::ModelCheck::with_durations).
+    /// interval. They arrive in any order, each after the messages that the previous one has
+    /// caused. This needs [`with_durations`](crate::ModelCheck::with_durations).
     ///
     /// # Panics
     ///
@@ -136,8 +137,8 @@ impl<A: Actor> Liveness<A> {
     }
 }
 
-/// Makes the [`Liveness`] properties of one type of actor, so that their closures need no annotations:
-/// see [`with_liveness`](crate::ModelCheck::with_liveness).
+/// Makes the [`Liveness`] properties of one type of actor, so that their closures need no
+/// annotations: see [`with_liveness`](crate::ModelCheck::with_liveness).
 #[derive_where(Clone, Copy, Debug)]
 pub struct LivenessOf<A>(pub(crate) PhantomData<A>);
 

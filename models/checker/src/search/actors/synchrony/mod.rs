@@ -37,8 +37,8 @@ type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
 type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
 type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
 
-/// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`] makes
-/// one, and states the assumptions.
+/// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`]
+/// makes one, and states the assumptions.
 ///
 /// [`ModelCheck::partial_synchrony`]: crate::ModelCheck::partial_synchrony
 #[derive_where(Clone)]

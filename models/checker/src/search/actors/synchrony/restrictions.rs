@@ -48,7 +48,8 @@ pub struct Tally<T> {
 pub struct Restrictions {
     /// One sentence for each.
     pub lines: Vec<String>,
-    /// Whether they have removed every step before stabilisation that changes an actor or the history.
+    /// Whether they have removed every step before stabilisation that changes an actor or the
+    /// history.
     pub remove_all: bool,
     /// The liveness properties that were told to tolerate only empty lists of actors.
     pub tolerate_nobody: Vec<&'static str>,

@@ -27,8 +27,8 @@ fn is_compared(number: usize) -> bool {
 
 pub type Words = SmallVec<[Id; 24]>;
 
-/// The number of a *configuration*: a tuple, and the actors that stay down. Unless safety is checked, it
-/// has the initial history, and `NONE` for those actors.
+/// The number of a *configuration*: a tuple, and the actors that stay down. Unless safety is
+/// checked, it has the initial history, and `NONE` for those actors.
 pub type Configuration = u32;
 
 /// A set of actors that stay down.
@@ -39,7 +39,8 @@ pub struct Down {
     pub properties: Mask,
 }
 
-/// The properties of states and of steps that are checked after stabilisation, and have no witness yet.
+/// The properties of states and of steps that are checked after stabilisation, and have no witness
+/// yet.
 #[derive(Clone, Copy)]
 pub struct Safety {
     pub of_states: Mask,
@@ -65,7 +66,8 @@ pub struct Step(u32, Id);
 /// What the search needs to know about an envelope.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// From 1 on, in the order in which this search has met them. Ids depend on the timing of threads.
+    /// From 1 on, in the order in which this search has met them. Ids depend on the timing of
+    /// threads.
     pub rank: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -419,7 +421,8 @@ impl Configurations {
         &self.stepped[step.0 as usize].set
     }
 
-    /// The configuration after an actor's step. The envelopes to running actors are added to `network`.
+    /// The configuration after an actor's step. The envelopes to running actors are added to
+    /// `network`.
     #[inline]
     pub fn after(
         &mut self,

@@ -190,9 +190,9 @@ fn search<A: CheckableActor, C: Send + Sync, H: History>(
     })
 }
 
-/// The full search of a model with durations. The general search decides all properties but those of
-/// [`Liveness`](crate::Liveness), because it knows no deadline and no worst case. `None` if the timers
-/// take turns, or if no property needs them.
+/// The full search of a model with durations. The general search decides all properties but those
+/// of [`Liveness`](crate::Liveness), because it knows no deadline and no worst case. `None` if the
+/// timers take turns, or if no property needs them.
 pub fn explore_timed<A: CheckableActor, C: Send + Sync, H: History>(
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
     settings: &Settings<'_>,

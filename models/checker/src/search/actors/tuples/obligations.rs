@@ -38,7 +38,8 @@ impl Obligations {
         }
     }
 
-    /// A step between known tuples can drop only what is pending in the first and idle in the second.
+    /// A step between known tuples can drop only what is pending in the first and idle in the
+    /// second.
     #[inline]
     pub fn of(&self, key: impl FnOnce() -> Key) -> Goals {
         let known = (!self.downs.is_empty()).then(|| self.tuples.get(&key()));

@@ -125,8 +125,8 @@ impl<'a, 'b> Pipeline<'a, 'b> {
         }
     }
 
-    /// Waits until the first `lanes` have visited `count` tuples, or a limit is reached. Returns the first state of
-    /// the last of them.
+    /// Waits until the first `lanes` have visited `count` tuples, or a limit is reached. Returns
+    /// the first state of the last of them.
     pub fn catch_up(&self, lanes: usize, count: usize, mut report: impl FnMut()) -> Option<Number> {
         let own = AtomicUsize::new(0);
         while self

@@ -127,8 +127,8 @@ impl Prefix {
         moves.find(|id| self.event(*id) == event && self.moves.all[*id as usize].is_within_bound)
     }
 
-    /// A run to a state, and then through `last`. The search is not breadth first, so this omits each
-    /// step without which the run still ends in a tuple that `is_wanted`.
+    /// A run to a state, and then through `last`. The search is not breadth first, so this omits
+    /// each step without which the run still ends in a tuple that `is_wanted`.
     pub fn shortened(
         &mut self,
         code: &mut dyn Code,
@@ -154,7 +154,8 @@ impl Prefix {
         events
     }
 
-    /// A run that stabilises in the tuple of a state. Unless `is_whole`, only its running actors count.
+    /// A run that stabilises in the tuple of a state. Unless `is_whole`, only its running actors
+    /// count.
     pub fn script(
         &mut self,
         code: &mut dyn Code,

@@ -144,7 +144,8 @@ pub struct Successor {
 }
 
 impl Successor {
-    /// Becomes the canonical form of a tuple, with the network of its parent and what `cause` sends.
+    /// Becomes the canonical form of a tuple, with the network of its parent and what `cause`
+    /// sends.
     #[inline]
     pub fn set(&mut self, moves: &Moves, tuple: &[Id], network: &[u32], cause: Option<MoveId>) {
         self.smallest = moves.orbits.smallest(tuple, &[]);

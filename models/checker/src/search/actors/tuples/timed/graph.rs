@@ -66,7 +66,8 @@ pub struct Edge {
     end: State,
     /// Whether the goal is due at the time of this edge, before or during its exchange.
     pub is_due: bool,
-    /// Whether the same wait for the goal can go on after it. That of an *eventually always* always can.
+    /// Whether the same wait for the goal can go on after it. That of an *eventually always* always
+    /// can.
     pub continues: bool,
 }
 
@@ -86,8 +87,8 @@ pub struct Shared {
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// A node is a configuration, a zone, and whether an obligation is open. The node of a stabilisation
-/// has the first state of its exchange instead.
+/// A node is a configuration, a zone, and whether an obligation is open. The node of a
+/// stabilisation has the first state of its exchange instead.
 pub struct Graph {
     pub goal: Goal,
     /// Whether free timers are left out, and nodes are canonical. Its paths are then no runs.

@@ -224,8 +224,9 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// The finding for a property, from the starts up to `horizon`. `is_complete` says that all starts
-    /// were visited. For a property of states or steps, it only says why the search is incomplete.
+    /// The finding for a property, from the starts up to `horizon`. `is_complete` says that all
+    /// starts were visited. For a property of states or steps, it only says why the search is
+    /// incomplete.
     pub fn finding(
         &mut self,
         context: &mut Context<'_, '_>,

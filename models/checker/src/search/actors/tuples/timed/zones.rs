@@ -155,7 +155,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// The zone in which each timer is replaced by its image, which is in the shape with this number.
+    /// The zone in which each timer is replaced by its image, which is in the shape with this
+    /// number.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
@@ -169,8 +170,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// `set` has the timers that [`Firing::set`] stands for. The timer that has fired is among them if
-    /// it is still pending.
+    /// `set` has the timers that [`Firing::set`] stands for. The timer that has fired is among them
+    /// if it is still pending.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
