@@ -142,7 +142,8 @@ pub enum Query {
 pub enum Reply {
     /// The put was applied.
     Done,
-    /// Whether the comparison succeeded, or the deleted key existed.
+    /// For a compare-and-swap, whether the comparison succeeded. For a delete, whether the key
+    /// existed.
     Swapped(bool),
     /// The key's value, or `None` if the key is absent.
     Value(Option<Bytes>),

@@ -53,7 +53,7 @@ impl Default for NodeSettings {
 }
 
 impl NodeSettings {
-    /// Refuses a limit under which the node could receive nothing.
+    /// Returns an error if one of these limits is zero, because nothing would fit.
     pub(super) fn check(&self) -> Result<(), ConfigurationError> {
         let limits = [
             ("inbox_max", self.inbox_max),

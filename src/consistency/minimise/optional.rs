@@ -320,7 +320,8 @@ impl Specification for Relaxed<'_> {
         if next.len() > STATES_MAX || next.last() == Some(&ANY) {
             next = vec![ANY];
         }
-        // The search need not take an operation with an unknown outcome that adds no state.
+        // The search can skip an operation if its outcome is unknown and it leaves the set of
+        // possible states unchanged.
         let is_useless = response.is_none() && next == *states;
         (!next.is_empty() && !is_useless).then_some(next)
     }

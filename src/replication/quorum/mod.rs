@@ -85,7 +85,7 @@ pub struct Version<V> {
     pub value: V,
 }
 
-/// The origin of a write's tag.
+/// How the coordinator chooses a write's tag.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Tags {
     /// The coordinator queries a read quorum for the latest tag, and takes one above it.
