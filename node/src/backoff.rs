@@ -33,8 +33,8 @@ pub(crate) enum Clue {
     Denied,
 }
 
-/// The latest failure at each node. A client tries the nodes in turn, so the very last failure is
-/// often not the cause.
+/// The latest failure at each node. A client tries the nodes in turn, so its last attempt often
+/// does not show why the request failed.
 #[derive(Debug, Default)]
 pub(crate) struct Failures(Vec<(ProcessId, Clue, String)>);
 
@@ -44,7 +44,7 @@ impl Failures {
         self.0.push((node, clue, why));
     }
 
-    /// Whether this node has denied its latest request.
+    /// Whether this node denied access in the client's latest attempt there.
     pub(crate) fn has_denied(&self, node: ProcessId) -> bool {
         (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
     }
@@ -71,7 +71,8 @@ impl Failures {
 /// How long a client waits for one response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wait {
-    /// The end of the wait, unless the request is long, or a long response is arriving.
+    /// When the attempt times out. This is extended for a large request, and while a large response
+    /// is arriving.
     pub(crate) until: Instant,
     /// The hard deadline, which is never extended.
     pub(crate) deadline: Instant,
@@ -84,7 +85,7 @@ impl From<Instant> for Wait {
     }
 }
 
-/// The attempts of one request.
+/// The retry state of one request.
 #[derive(Debug)]
 pub(crate) struct Backoff {
     pause: Duration,

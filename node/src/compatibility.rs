@@ -13,25 +13,26 @@ pub const VERSION: u16 = 7;
 
 /// The first bytes of a hello, in every version.
 ///
-/// They also mark the optional frame that a node sends after its hello: a greeting with a roster,
-/// or its settings. No message of a protocol that has such a frame begins with them. A program that
-/// does not know the frame therefore fails to decode it and closes the connection, and is dialled
-/// again without it.
+/// These bytes also begin the optional frame with a roster or settings that a node sends after its
+/// hello. In protocols that use this frame, no message begins with them. An older program therefore
+/// fails to decode the frame and closes the connection, and the node reconnects without sending it.
 pub(crate) const NAME: &[u8] = b"quorate";
 
 /// The key under which the key-value store keeps its members. It is longer than any key or range
 /// bound that a node accepts from a client.
 ///
-/// An update of the members is a put of this key, because `Command` cannot get a variant. The
-/// snapshot of a cluster that has changed ends with a chunk that has only this key.
+/// A membership update is encoded as a put of this key, because `Command` cannot get a new variant.
+/// Once the members have changed, each snapshot ends with a chunk that contains only this key.
 pub(crate) static RESERVED_KEY: [u8; 1026] = [u8::MAX; 1026];
 
-/// The id, 65535, that a node adds to the disks in its hello to a client if it keeps a roster. No
-/// cluster has such a node. Older clients ignore the disks, but would reject any other addition.
+/// A reserved node id, 65535. A node announces that it keeps a roster by adding this id to the
+/// `disks` field of its hello to a client. Older clients ignore that field, but would reject any
+/// other addition to the hello.
 pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
-/// The number of a response that denies a request. The request's own number and the reason follow.
-/// Clients count their requests from 0. No service's type of answers has a variant for a denial.
+/// A reserved request number that marks a response as a denial, because the services' answer types
+/// have no variant for one. The real request number and the reason follow it. Clients number their
+/// requests from 0, so they never reach this value.
 pub(crate) const DENIAL: u64 = u64::MAX;
 
 /// The prefix that marks a denial in a refused hello or a `CallError`. Neither has a field for an
@@ -41,6 +42,7 @@ pub(crate) const DENIED: &str = "access denied: ";
 /// The prefix of a `CallError`'s text when the node runs on another cluster's store.
 pub(crate) const WRONG_STORE: &str = "wrong store: ";
 
-/// The length that announces a control frame between nodes. It exceeds the limit of every released
-/// program, which therefore closes the connection, and is dialled again without such frames.
+/// A reserved frame length that announces a control frame between nodes. It exceeds every frame
+/// size limit, so an older program closes the connection, and the node then reconnects without
+/// control frames.
 pub(crate) const CONTROL: u32 = u32::MAX;

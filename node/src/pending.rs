@@ -1,11 +1,12 @@
 //! Admission control and queues for clients' pending requests.
 //!
-//! A protocol with a timer for each request resends whatever is slow, so an overloaded node would
-//! do more and more work for each request. Services therefore limit their concurrent requests with
-//! a [`Window`], and queue the others outside the protocol.
+//! A protocol with a timer for each request retransmits the messages of slow requests, so an
+//! overloaded node would do more and more work for each request. Services therefore limit their
+//! concurrent requests with a [`Window`], and queue the others outside the protocol.
 //!
-//! An accepted request waits in the queue of its *lane* until the lane's window lets it start. The
-//! requests of a lane need the same nodes, so a node that is down holds up no other lane.
+//! Requests that need the same nodes share a *lane*, which has its own queue and windows. An
+//! accepted request waits in that queue until the lane can start it. A failed node therefore delays
+//! only the lanes that need it.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -78,8 +79,9 @@ struct Started {
     accepted: Accepted,
     lane: u64,
     arrival: Arrival,
-    /// The request's arrival at the node, adjusted to exclude the time in which the window was
-    /// still growing.
+    /// The start of the latency that is reported to `accepted_window`: the request's arrival or the
+    /// lane's `peak`, whichever is later. Time spent in the queue while `started_window` is still
+    /// growing does not indicate overload, so it is not counted.
     loaded: Arrival,
 }
 

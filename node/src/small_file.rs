@@ -1,8 +1,8 @@
 //! Writes the small files beside a store or a cluster file, such as certificates and settings.
 //!
-//! A file gets its name only after its contents are durable. After a failed sync, Linux may keep
-//! serving contents that never reach the disk, so a file that is rewritten in place cannot be
-//! trusted.
+//! A file is written under a temporary name, and renamed once its contents are durable. Rewriting
+//! it in place would be unsafe, because after a failed sync Linux may keep serving contents that
+//! never reach the disk.
 //!
 //! An operator may run a command as root in the directory of a service. A replaced file therefore
 //! keeps its owner, and a new file or directory gets the owner of its directory.
@@ -23,7 +23,8 @@ pub const PUBLIC: u32 = 0o644;
 /// exclude other writers of the file.
 pub fn replace(file: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
     let unfinished = file.with_added_extension("unfinished");
-    // A leftover of a crash may belong to another user.
+    // Remove any file that a crash has left instead of reusing it, because it may belong to another
+    // user.
     let _ = fs::remove_file(&unfinished);
     let write = || {
         let mut options = File::options();
@@ -40,8 +41,8 @@ pub fn replace(file: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
     sync_name(file)
 }
 
-/// Makes the name of a file durable. A caller that finds a file up to date must call this, because
-/// the earlier [`replace`] may have failed after it renamed the file.
+/// Makes a file's directory entry durable. Call this even if the file already has the right
+/// contents, because an earlier [`replace`] may have failed between its rename and its sync.
 pub fn sync_name(file: &Path) -> io::Result<()> {
     File::open(directory_of(file))?.sync_all()
 }
@@ -64,7 +65,8 @@ pub fn create_directory(directory: &Path) -> io::Result<()> {
         Err(_) if directory.is_dir() => return Ok(()),
         created => created?,
     }
-    // Another user may have replaced the new directory by a link.
+    // Do not follow symbolic links, because another user may have replaced the new directory with
+    // one.
     let mut options = File::options();
     let flags = (OFlags::DIRECTORY | OFlags::NOFOLLOW).bits().cast_signed();
     let new = (options.read(true).custom_flags(flags)).open(directory.components().as_path())?;
@@ -86,7 +88,8 @@ fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
     copy_owner(new, old)?;
     let current = new.metadata()?;
     let allowed = match mode {
-        // The service's group may read a key that root owns.
+        // If root owns a private file, keep its group's read permission, through which the service
+        // reads it.
         PRIVATE if (current.uid(), current.gid()) == (0, old.gid()) => 0o640,
         PRIVATE => PRIVATE,
         _ => 0o666,
@@ -95,12 +98,13 @@ fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
 }
 
 fn copy_owner(new: &File, model: &Metadata) -> io::Result<()> {
-    // Users other than root can change only the group.
+    // Change the group separately, because only root can change the owner.
     unless_forbidden(fchown(new, None, Some(model.gid())))?;
     unless_forbidden(fchown(new, Some(model.uid()), None))
 }
 
-/// Ignores the refusal of a change that the user, the container or the file system cannot make.
+/// Treats a change as successful if it failed only because the user, the container or the file
+/// system does not permit it.
 fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| match error.kind() {
         ErrorKind::PermissionDenied | ErrorKind::InvalidInput | ErrorKind::Unsupported => Ok(()),

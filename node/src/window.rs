@@ -1,9 +1,10 @@
 //! Concurrency limits that adapt to the measured latency, so that they suit any machine.
 //!
-//! A window grows by half with each round of timely responses, and shrinks by half with each round
-//! of late ones. A response is late if it takes much longer than the unloaded latency, which
-//! depends on the network and the disk. That latency is measured as an average, because some
-//! requests need no round trip, and a minimum would make all others seem late.
+//! A *window* limits the number of concurrent requests, and a *round* is one full window of
+//! responses. The window grows by half with each round of timely responses, and shrinks by half
+//! with each round of late ones. A response is late if it takes much longer than the unloaded
+//! latency, which depends on the network and the disk. That latency is measured as an average,
+//! because some requests need no round trip, and a minimum would make all others seem late.
 
 use std::time::{Duration, Instant};
 
@@ -40,8 +41,8 @@ pub(crate) static ACCEPTED: Bounds = Bounds {
     absorbs_bursts: true,
 };
 
-/// Limits the requests inside a protocol that has a timer for each, so that they finish before the
-/// timers cause retransmissions.
+/// Limits the requests submitted to a protocol that has a timer for each request, so that they
+/// finish before the timers cause retransmissions.
 pub(crate) static STARTED: Bounds = Bounds {
     least: Tunable::new("fewest started requests", 1, 1 << 5),
     most: Tunable::new("most started requests", 1, 1 << 12),
@@ -52,7 +53,7 @@ pub(crate) static STARTED: Bounds = Bounds {
 #[derive(Debug)]
 pub(crate) struct Window {
     bounds: &'static Bounds,
-    /// Twice the limit.
+    /// The limit in units of half a request, because each response changes it by at most one half.
     halves: usize,
     /// The estimated latency without load: the lowest average so far. It is raised when the network
     /// or the disk proves slower.
@@ -60,7 +61,7 @@ pub(crate) struct Window {
     sample: Option<Sample>,
 }
 
-/// The latencies of the responses since some time.
+/// A measurement in progress: the sum and the number of the latencies observed after `since`.
 #[derive(Debug)]
 struct Sample {
     since: Instant,
@@ -81,7 +82,7 @@ impl Arrival {
         Self { since, others }
     }
 
-    /// The same arrival, without the time before `since`.
+    /// Moves the arrival time forward to `since`, if it is earlier.
     pub(crate) fn not_before(self, since: Instant) -> Self {
         let since = self.since.max(since);
         Self { since, ..self }
@@ -112,7 +113,8 @@ impl Window {
         requests < self.limit()
     }
 
-    /// `has_queue` says that further requests wait for the window.
+    /// Adjusts the window to the latency of a finished request. `has_queue` says whether further
+    /// requests are waiting to enter the window.
     pub(crate) fn on_response(&mut self, Arrival { since, others }: Arrival, has_queue: bool) {
         let (now, bounds) = (now(), self.bounds);
         let latency = now.saturating_duration_since(since);
@@ -120,7 +122,8 @@ impl Window {
         if latency > self.timely() {
             self.halves -= 1;
             if self.halves < 2 * bounds.least.get() {
-                // The smallest window causes no overload, so the latency has another cause.
+                // Responses are late even with the smallest window, so overload is not the cause.
+                // Assume that the network or the disk has become slower, and raise the estimate.
                 self.unloaded = latency / TOLERANCE;
             }
         } else if bounds.absorbs_bursts || has_queue || !self.has_room(2 * (others + 1)) {
@@ -129,13 +132,14 @@ impl Window {
         self.halves = (self.halves.max(2 * bounds.least.get())).min(2 * bounds.most.get());
     }
 
-    /// The longest latency that is not late.
+    /// The longest latency at which a response still counts as timely.
     fn timely(&self) -> Duration {
         (self.unloaded.saturating_mul(TOLERANCE)).saturating_add(self.bounds.delay_max)
     }
 
     fn measure(&mut self, now: Instant, latency: Duration, was_alone: bool) {
-        // The first measurement cannot know how long a round takes.
+        // Wait for the slower responses of a round, except in the first measurement, when the
+        // duration of a round is still unknown.
         let wait = match self.unloaded {
             Duration::MAX => Duration::ZERO,
             _ => self.timely().min(SAMPLE_WAIT_MAX),

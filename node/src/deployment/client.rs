@@ -56,9 +56,9 @@ impl<P: Protocol> Client<P> {
         self.block_on(self.call(node, request))
     }
 
-    /// Measures throughput in a closed loop: each of `clients` sends its next request when it has
-    /// the response to the last. `request` makes a request, and chooses its node, from a sequence
-    /// number that starts at 0. The clients share one thread, and one connection to each node.
+    /// Measures throughput in a closed loop: each client sends its next request as soon as the
+    /// previous one is answered. `request` maps a sequence number, starting at 0, to a node and the
+    /// request for that node. The clients share one thread, and one connection to each node.
     ///
     /// Each client sends at least one request, and starts no further one after `duration`.
     ///
@@ -95,8 +95,9 @@ impl<P: Protocol> Client<P> {
         })
     }
 
-    /// The event loop runs only during calls, so it first catches up on connections that were
-    /// closed meanwhile: one yield polls the sockets, and the other runs their tasks.
+    /// Runs a future to completion. The event loop is idle between calls, so it must first notice
+    /// any connections that were closed meanwhile. The first yield polls the sockets, and the
+    /// second runs their tasks.
     fn block_on<F: Future>(&self, future: F) -> F::Output {
         self.event_loop.block_on(async {
             yield_now().await;

@@ -37,7 +37,7 @@ pub enum Error {
         /// The number of nodes.
         nodes: usize,
     },
-    /// The directory for a new cluster has contents.
+    /// The directory for a new cluster is not empty.
     #[error("{} is not empty: a new cluster needs an empty directory", .0.display())]
     NotEmpty(PathBuf),
     /// A node's directory has no store, or one whose creation was interrupted.
@@ -79,7 +79,7 @@ pub enum Error {
     /// A running node has failed.
     #[error("the node has stopped: {0}")]
     Stopped(runtime::Error),
-    /// A request has no response.
+    /// A request was refused, or received no response.
     #[error("node {node:?} at {address}: {error}")]
     Request {
         /// The node that the request was for.

@@ -32,7 +32,8 @@ pub use client::{Client, Throughput};
 pub use error::Error;
 pub use server::Server;
 
-/// The protocol's name in stores and handshakes. The cluster's name tells protocols apart.
+/// The protocol name that every deployment uses in stores and handshakes. Deployments of different
+/// protocols are distinguished only by their cluster names.
 const PROTOCOL: &str = "custom protocol";
 
 type Answers<P> = fn(&<P as Protocol>::Request, &<P as Protocol>::Output) -> bool;

@@ -14,8 +14,8 @@ use crate::runtime::{self, Readiness, Site};
 use crate::tls::{Files, Mode, Tls};
 use crate::transport::{self, bind};
 
-/// The size of the log at which a checkpoint replaces it. Records may be only a few bytes long, and
-/// the time to recover depends on their number.
+/// The size of the log, in bytes, that triggers a checkpoint. The limit is low because recovery
+/// time depends on the number of records, and a record may be only a few bytes long.
 const LOG_BYTES_MAX: usize = 1 << 20;
 
 /// A running node. Dropping it stops the node, and waits until its store is closed.
@@ -100,7 +100,7 @@ impl Drop for Server {
     fn drop(&mut self) {
         self.stop.cancel();
         if let Some(thread) = self.thread.take() {
-            // Only `wait` can report a failure.
+            // Ignore any failure, because `drop` cannot return it. Callers that need it use `wait`.
             let _ = thread.join();
         }
     }

@@ -49,11 +49,12 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     type Request = Request<P::Request>;
 
     fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
-        // A protocol need not answer every request, and unanswered ones must not fill the node.
+        // Drop expired requests. A protocol need not answer every request, so unanswered ones would
+        // otherwise use up `pending_max`.
         let timeout = self.deployment.timeout;
         let expired = (self.pending).partition_point(|call| elapsed(call.since) >= timeout);
         self.pending.drain(..expired);
-        // Any request may change the state.
+        // Any request may change the state, so every request requires the role `write`.
         let Some(caller) = Caller::new(client, request.number).require(ClientRole::Write) else {
             return;
         };

@@ -33,7 +33,8 @@ pub(super) fn create(
     Ok(())
 }
 
-/// Opens the store of one of `nodes` nodes. Also returns the incarnations of all their stores.
+/// Opens a node's store, and checks that it belongs to a cluster of size `nodes`. Returns the store
+/// and the store incarnations of all nodes.
 pub(super) fn open(
     cluster: &str,
     node: ProcessId,

@@ -7,17 +7,17 @@ use std::thread;
 
 use super::simulator::simulator;
 
-/// The queue of the one thread that all nodes of a program share.
+/// The queue of the cleaner thread, which all nodes in a program share.
 static GARBAGE: LazyLock<Sender<Box<dyn Send>>> = LazyLock::new(|| {
     let (garbage, queue) = channel();
     let thread = thread::Builder::new().name("cleaner".to_owned());
-    // If no thread starts, the queue is closed.
+    // If the thread cannot start, the queue closes, and callers drop their values themselves.
     let _ = thread.spawn(move || queue.into_iter().for_each(drop));
     garbage
 });
 
-/// Drops a value soon. It may never be dropped if the program ends, so it must own nothing but
-/// memory.
+/// Drops a value on the cleaner thread. The program may exit before that happens, so the value must
+/// own no resource other than memory.
 pub(crate) fn drop_in_background(value: impl Send + 'static) {
     if simulator().is_some() {
         return;

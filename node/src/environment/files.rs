@@ -16,7 +16,7 @@ use rustix::fs::statvfs;
 pub enum Access {
     /// The file must exist, and is only read.
     Read,
-    /// The file must exist.
+    /// The file must exist, and is opened for reading and writing.
     Write,
     /// The file is created if it is missing.
     Create,
@@ -30,7 +30,7 @@ pub trait FileSystem: Sync {
     fn prepare_directory(&self, directory: &Path) -> io::Result<Vec<OsString>>;
     /// Makes a directory and the names in it durable.
     fn sync_directory(&self, directory: &Path) -> io::Result<()>;
-    /// Opens a file. Only its owner can use a new one.
+    /// Opens a file. A newly created file is accessible only to its owner.
     fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>>;
     /// Renames a file atomically.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
@@ -46,7 +46,8 @@ pub trait FileSystem: Sync {
     fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
         Ok((self.file_id(path)?, self.file_length(path)?))
     }
-    /// Gives a file the owner, the group and the permissions of another, if the owners differ.
+    /// Copies the owner, group and permissions from the first file to the second, if their owners
+    /// differ.
     fn copy_owner(&self, _from: &Path, _to: &Path) -> io::Result<()> {
         Ok(())
     }
@@ -87,7 +88,7 @@ impl FileSystem for OsFiles {
         if access == Access::Overwrite {
             file.try_lock()?;
             file.set_len(0)?;
-            // redb takes its own locks.
+            // Release the lock, because redb locks the file itself.
             file.unlock()?;
         }
         Ok(Box::new(FileBackend::new(file).map_err(io::Error::other)?))
@@ -110,8 +111,8 @@ impl FileSystem for OsFiles {
     }
 
     fn file_id_and_length(&self, path: &Path) -> io::Result<((u64, u64), u64)> {
-        // Asking for timestamps would slow every sync: Linux then updates the inode on the next
-        // write.
+        // Request only the inode number and the size. If the timestamps are read, Linux updates the
+        // inode on the next write, which would slow every sync.
         #[cfg(target_os = "linux")]
         {
             use rustix::fs::{AtFlags, CWD, StatxFlags, makedev, statx};
@@ -136,7 +137,8 @@ impl FileSystem for OsFiles {
             return Err(io::Error::other("the file was replaced"));
         }
         file.set_permissions(Permissions::from_mode(model.mode() & 0o666))?;
-        // Only root can change the owner. Another user shares the store through its group.
+        // Only root can change the owner. Other users change only the group, through which they
+        // share the store.
         fchown(&file, Some(model.uid()), Some(model.gid()))
             .or_else(|_| fchown(&file, None, Some(model.gid())))?;
         file.sync_all()

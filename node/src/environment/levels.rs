@@ -8,7 +8,8 @@ pub struct Level {
     pub name: &'static str,
     /// The current amount.
     pub amount: u64,
-    /// The largest amount once all faults have ended and all requests have been answered.
+    /// The largest amount allowed *at rest*, that is, once all faults have ended and all requests
+    /// have been answered.
     pub at_rest: u64,
 }
 
@@ -17,12 +18,12 @@ pub struct Level {
 pub struct Levels(Vec<Level>);
 
 impl Levels {
-    /// Adds a resource of which nothing remains at rest.
+    /// Records a resource whose amount must be zero when the node is at rest.
     pub fn empty(&mut self, name: &'static str, amount: usize) {
         self.at_most(name, amount as u64, 0);
     }
 
-    /// Adds a resource of which a limited amount remains at rest.
+    /// Records a resource whose amount must not exceed `at_rest` when the node is at rest.
     pub fn at_most(&mut self, name: &'static str, amount: u64, at_rest: u64) {
         self.0.push(Level {
             name,

@@ -44,7 +44,7 @@ pub enum Milestone {
 pub trait Simulator: FileSystem {
     /// The time on the machine's clock.
     fn now(&self) -> Instant;
-    /// Waits until that clock shows a time.
+    /// Waits until the machine's clock reaches `at`.
     fn sleep_until(&self, at: Instant) -> Pending<()>;
     /// Waits for as long as one write and its sync take.
     fn wait_for_disk(&self) -> Pending<()>;
@@ -66,7 +66,8 @@ pub trait Simulator: FileSystem {
     fn cache_bytes(&self) -> Option<usize>;
     /// Records an event.
     fn reach(&self, milestone: Milestone);
-    /// Whether the node is to [report](Self::report) its levels now. A later request wakes `task`.
+    /// Whether the simulator wants the node to [report](Self::report) its levels now. If not, the
+    /// simulator wakes `task` when it does.
     fn requests_levels(&self, _task: &Waker) -> bool {
         false
     }
@@ -112,7 +113,8 @@ pub(crate) fn roster_rules() -> &'static dyn Rules {
     simulator().map_or(&Standard, Simulator::roster_rules)
 }
 
-/// Bytes that cannot be guessed. Other randomness comes from `fastrand`, which a simulator seeds.
+/// Returns cryptographically secure random bytes, except in a simulation. All other randomness
+/// comes from `fastrand`, which a simulator seeds.
 pub(crate) fn secret() -> [u8; 16] {
     let mut bytes = [0; 16];
     match simulator() {

@@ -11,7 +11,8 @@ pub(crate) fn spawn(task: impl Future<Output = ()> + Send + 'static) {
     spawn_boxed(Box::pin(task));
 }
 
-/// Tokio's code for a task is compiled once for each type of future, so all tasks have one type.
+/// Spawns a boxed task. Boxing gives all tasks the same type, so tokio's generic task code is
+/// compiled only once.
 fn spawn_boxed(task: BoxFuture<'static, ()>) {
     match simulator() {
         Some(simulator) => simulator.spawn(task),

@@ -17,7 +17,7 @@ pub struct Elapsed;
 
 /// The time on this machine's clock.
 pub fn now() -> Instant {
-    // Tokio's clock, because a user's test may have paused it.
+    // Use tokio's clock, so that a user's test can pause time.
     simulator().map_or_else(|| Deadline::now().into(), |simulator| simulator.now())
 }
 
@@ -62,12 +62,13 @@ async fn before<F: Future>(timer: Timer, future: F) -> Result<F::Output, Elapsed
     tokio::select! {
         biased;
         output = future => Ok(output),
-        // The future may have used up the task's budget.
+        // The timer must fire even if the future has used up tokio's cooperative scheduling budget.
         () = unconstrained(timer) => Err(Elapsed),
     }
 }
 
-/// Pauses the thread of a worker. A simulated job is one step, and cannot pause.
+/// Blocks a worker's thread for a duration. Does nothing in a simulation, where a job runs as one
+/// atomic step.
 pub(crate) fn block_for(duration: Duration) {
     if simulator().is_none() {
         std::thread::sleep(duration);

@@ -1,6 +1,7 @@
 //! Sizes and limits that are constant in a real node, but randomised in a simulation.
 
-/// A size or a limit. A simulator may lower it for a whole run, so that a short run crosses it.
+/// A size or a limit. A simulator may lower it for a whole run, so that even a short run reaches
+/// the limit.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Tunable {

@@ -11,11 +11,11 @@ use super::simulator::simulator;
 use super::tasks::spawn;
 use crate::locks::lock;
 
-/// Performs a group of jobs on a state, and leaves the group empty.
+/// A function that performs a group of jobs with the worker's state. It must drain the group.
 type Work<S, J> = fn(&mut S, &mut Vec<J>);
 
-/// Performs the jobs of a queue in order. Dropping it waits for all of them, so the queue's sender
-/// must be dropped first.
+/// A worker that performs queued jobs in order. Dropping the worker blocks until the queue is
+/// closed and empty, so the queue's sender must be dropped first.
 #[derive_where(Debug)]
 #[derive_where(skip_inner)]
 pub(crate) struct Worker<S, J>(Option<Runner<S, J>>);
@@ -34,7 +34,8 @@ struct Jobs<S, J> {
 }
 
 impl<S, J> Jobs<S, J> {
-    /// Fills the group with waiting jobs. Returns whether it has any.
+    /// Moves waiting jobs into the group, up to `group_max`. Returns whether the group is
+    /// non-empty.
     fn gather(&mut self) -> bool {
         let room = self.group_max - self.group.len();
         self.group.extend(self.queue.try_iter().take(room));
@@ -95,7 +96,7 @@ impl<S: Send + 'static, J: Send + 'static> Worker<S, J> {
 }
 
 impl<S, J> Worker<S, J> {
-    /// Must be called after a job has been queued.
+    /// Wakes a simulated worker. This must be called after a job has been queued.
     pub(crate) fn wake(&self) {
         if let Some(Runner::Task(_, queued)) = &self.0 {
             queued.notify_one();

@@ -20,8 +20,8 @@ fn required_role(operation: &Operation) -> ClientRole {
 
 /// Returns the caller if it may request the operation, and denies the request otherwise.
 ///
-/// The id that an authenticated client has chosen is replaced by a hash of its name. The client
-/// therefore cannot use another's sessions, and all its sessions count against one share.
+/// If the client is authenticated, its self-chosen id is replaced by a hash of its name. The client
+/// therefore cannot use another client's sessions, or evade the eviction rule by using many ids.
 pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Caller> {
     let caller = caller.require(required_role(operation))?;
     let id = match operation {
@@ -57,7 +57,8 @@ pub(super) fn authorise_call(caller: Caller, call: &mut Call, roster: &Roster) -
     None
 }
 
-/// Sessions in the log and in snapshots hold this id, so the hash must never change.
+/// Derives a client id from a client's name. The hash function must never change, because logs and
+/// snapshots store these ids.
 fn client_id(name: &str) -> ClientId {
     let hash = digest(&SHA256, name.as_bytes());
     ClientId(*hash.as_ref().first_chunk().expect("SHA-256 has 32 bytes"))

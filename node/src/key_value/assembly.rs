@@ -28,16 +28,16 @@ pub struct MemberSettings {
     pub limits: Limits,
     /// The free space of the node's disk.
     pub disk: DiskSpace,
-    /// For a node that was added later: a roster that shows that it has joined.
+    /// If the node was added to an existing cluster, a roster that records its join.
     pub joined: Option<Roster>,
-    /// New addresses of the members that may not be committed yet.
+    /// New addresses for the members. The change of addresses may not be committed yet.
     pub relocation: Option<Relocation>,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
-    /// The listener's address, and the version of the roster that assigned it. The listener follows
-    /// later rosters. With `None`, it never moves.
+    /// The listener's address, and the version of the roster that assigned it. The listener moves
+    /// if a later roster assigns another address. With `None`, it never moves.
     pub listens_at: Option<(Address, u64)>,
-    /// The newest roster that the node has found while it started.
+    /// The newest roster that the node found during startup.
     pub(super) found: Option<Roster>,
 }
 
@@ -46,10 +46,11 @@ impl Default for MemberSettings {
         Self {
             service: KeyValueSettings::default(),
             limits: Limits {
-                // A burst of writes alone must not make a leader ignore its followers.
+                // Stay well below `backlog_max`, so that a burst of writes alone cannot make a
+                // leader drop its followers' messages.
                 uncommitted_bytes_max: NodeSettings::default().backlog_max / 4,
-                // A follower that catches up may receive and apply all of this in one iteration of
-                // its event loop.
+                // Keep this small, because a lagging follower may receive and apply all in-flight
+                // entries in one iteration of its event loop.
                 in_flight_bytes_max: 4 << 20,
                 ..Limits::default()
             },
@@ -65,9 +66,10 @@ impl Default for MemberSettings {
 
 /// Builds a node of the key-value store, whose cluster can change its members.
 ///
-/// A new node whose disk is not named in [`Site::disks`] may have replaced a lost one. It does not
-/// campaign until the members of an existing cluster have had the time to dial it, and stops with
-/// [`Error::Contradicted`] if they do.
+/// If a new node's store is not listed in [`Site::disks`], it may be an empty replacement for a
+/// lost store. The node therefore does not campaign until the members of any existing cluster have
+/// had time to connect. If one of them knows a different store for this node, the node stops with
+/// [`Error::Contradicted`].
 ///
 /// # Errors
 ///
@@ -127,7 +129,8 @@ pub async fn assemble_multi_paxos(
 }
 
 fn service(site: &mut Site, settings: KeyValueSettings, disk: DiskSpace) -> KeyValue {
-    // Snapshots replace the log long before a checkpoint would.
+    // Set the checkpoint threshold well above the snapshot threshold, so that a snapshot normally
+    // compacts the log first.
     let log_bytes_max = settings.snapshot_bytes.saturating_mul(4);
     site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
     KeyValue::new(site.me, settings).with_disk(disk)

@@ -70,7 +70,7 @@ pub enum BackupError {
     /// The file has an unsupported version.
     #[error("the backup has version {found}, but this program supports only version {VERSION}")]
     Version {
-        /// Its version.
+        /// The file's version.
         found: u8,
     },
     /// The file is truncated or corrupt.
@@ -197,7 +197,7 @@ impl Backup {
 
     /// The backup as a snapshot without sessions.
     fn snapshot(&self) -> Arc<Snapshot<Map>> {
-        // Raft's first election begins a later term.
+        // Term 1 is safe to use, because the new cluster's first election starts a higher term.
         let last = Position {
             term: 1,
             index: self.summary.index.max(1),
@@ -244,7 +244,7 @@ fn read_part<T: DeserializeOwned>(file: &mut impl Read) -> Result<T, BackupError
     }
 }
 
-/// A file that ends too early is damaged.
+/// Fills `bytes` from the file, and reports an early end of file as damage.
 fn read_exact(file: &mut impl Read, bytes: &mut [u8]) -> Result<(), BackupError> {
     file.read_exact(bytes).map_err(|error| match error.kind() {
         io::ErrorKind::UnexpectedEof => BackupError::Damaged,

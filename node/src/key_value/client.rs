@@ -118,8 +118,8 @@ impl Client {
         self
     }
 
-    /// Refuses nodes that disagree with these store incarnations of the cluster's initial nodes. A
-    /// roster has the same effect.
+    /// Sets the expected store incarnations of the cluster's initial nodes. The client refuses a
+    /// node that reports different ones. Adopting a roster also sets them.
     #[must_use]
     pub fn with_disks(self, disks: Disks) -> Self {
         self.router.calls.expect_disks(disks);
@@ -133,9 +133,9 @@ impl Client {
         self
     }
 
-    /// Requests a membership change, and waits until it is committed. Returns the member that the
-    /// change concerns: for a replacement, the new one. [`Client::overview`] shows when a learner
-    /// has been promoted, or a voter removed.
+    /// Requests a membership change, and waits until it is committed. Returns the id of the
+    /// affected member, which for a replacement is the new member. [`Client::overview`] shows when
+    /// a learner has been promoted, or a voter removed.
     ///
     /// # Errors
     ///
@@ -167,8 +167,8 @@ impl Client {
         self.router.roster().or(of_leader.ok())
     }
 
-    /// Runs a request, such as [`Client::status`], for each member at once. If the responses reveal
-    /// other members, runs it again for those.
+    /// Runs a request, such as [`Client::status`], for all members concurrently. If the responses
+    /// reveal that the members have changed, repeats the request for all current members.
     pub async fn ask_members<T>(
         &self,
         ask: impl AsyncFn(ProcessId) -> T,
@@ -201,7 +201,8 @@ impl Client {
                 sequence: 0,
             }),
             Ok(other) => Err(CallError::senseless(&other)),
-            // The session may have been opened, but an unused session is harmless.
+            // An unused session is harmless, so report the request as not done even if it may have
+            // opened one.
             Err(Failed { why, .. }) => Err(CallError::not_done(why)),
         }
     }
@@ -305,7 +306,8 @@ impl Client {
                         return Err(CallError::not_done(Trouble::Refused(refusal)));
                     }
                     Ok(other) => return Err(CallError::senseless(&other)),
-                    // The connection may have broken.
+                    // Retry, because the connection may have broken while the node still has the
+                    // backup.
                     Err(why) if has_time(deadline) && !why.is_denied() => {
                         backoff.pause(why.is_overload()).await
                     }
@@ -315,8 +317,8 @@ impl Client {
         })
     }
 
-    /// The hash of a node's map after each of its latest changes, by the index of the last applied
-    /// entry.
+    /// Requests the recent hashes of a node's map. Each hash is paired with the index of the last
+    /// entry applied at the time.
     ///
     /// # Errors
     ///
@@ -404,8 +406,8 @@ impl Client {
                     Err(why) => Trouble::NoAnswer(why),
                 };
                 is_unknown |= trouble.is_unknown();
-                // The leader has aborted the transfer: the outcomes of earlier attempts are known,
-                // too.
+                // If the leader has aborted the transfer, earlier attempts have failed too, so the
+                // outcome is no longer unknown.
                 is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
                 let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
                 let is_final = has_ended
@@ -444,7 +446,7 @@ impl Client {
                     Trouble::NoAnswer(_) => None,
                 };
                 let next = leader.unwrap_or_else(|| self.router.after(node));
-                // A concurrent request may already have chosen another node.
+                // Switch nodes only if no concurrent request has already done so.
                 let order = Ordering::Relaxed;
                 let _ = self.next.compare_exchange(node.0, next.0, order, order);
                 if leader.is_none_or(|leader| leader == node) {
@@ -492,7 +494,8 @@ impl Session {
                         backoff.pause(true).await;
                     }
                     *self = self.client.session_by(deadline).await?;
-                    // A command sent this late would probably time out with an unknown outcome.
+                    // Give up if little time remains, because the command would probably time out
+                    // with an unknown outcome.
                     if !has_time(deadline) {
                         return Err(failed.into());
                     }

@@ -15,8 +15,8 @@ use super::{Command, Map, Replica, ReplicatedLog};
 use crate::environment::{Levels, drop_in_background, now};
 use crate::storage::DiskSpace;
 
-/// The committed entries that no snapshot covers. Each counts at least as its size in memory,
-/// however little it changes in the map.
+/// The range and total size of the committed entries that no snapshot covers. Even a tiny command
+/// counts as at least the size of an entry in memory.
 #[derive(Debug, Default)]
 struct Uncompacted {
     after: Index,
@@ -140,15 +140,16 @@ impl Compaction {
             Phase::Ends => {
                 self.phase = Phase::None;
                 self.compacted = Some(log.share_log());
-                // A newer snapshot from the leader may have superseded this one.
+                // Skip the compaction if a newer snapshot from the leader has superseded this one.
                 log.replica(me).taken.map(|_| Request::Compact)
             }
             Phase::None | Phase::Requested | Phase::Writes => None,
         }
     }
 
-    /// The snapshot that the server has taken, as the record that will replace its log. It covers
-    /// only committed entries, which no later record changes.
+    /// Returns the record of the requested snapshot, and the durable state after that record. The
+    /// snapshot can be stored in advance, because it covers only committed entries, which no later
+    /// record changes.
     pub(super) fn prepare<L: ReplicatedLog>(
         &mut self,
         log: &L,
@@ -172,7 +173,8 @@ impl Compaction {
     }
 }
 
-/// The threshold is random, so that the nodes of a cluster seldom compact at the same time.
+/// Draws the next snapshot threshold at random, so that the nodes of a cluster seldom compact at
+/// the same time.
 fn draw_threshold(snapshot_bytes: u64) -> u64 {
     snapshot_bytes.saturating_add(fastrand::u64(..=snapshot_bytes / 2))
 }

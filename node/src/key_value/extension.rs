@@ -30,7 +30,7 @@ pub struct Progress {
     pub is_up: bool,
     /// The number of committed entries that the member has not acknowledged.
     pub lag: Index,
-    /// While the member receives a snapshot: the chunks that it has, and the total.
+    /// If the member is receiving a snapshot, the number of chunks received and the total number.
     pub snapshot: Option<(u64, u64)>,
 }
 
@@ -39,7 +39,8 @@ pub struct Progress {
 #[serde(transparent)]
 pub struct MemberRequest(pub(super) Request);
 
-/// The variants of [`Operation`] in the same order, and one more.
+/// A request on the wire. It repeats the variants of [`Operation`] in the same order, so that their
+/// encodings match, and adds `Versioned`.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request<C = Call> {
     Open(ClientId),
@@ -80,8 +81,8 @@ impl Request {
     }
 }
 
-/// The variants of `Result<Answer, Refusal>` in the same order, and those that respond only to
-/// [`Request::Versioned`].
+/// A response on the wire. The first two variants have the encoding of `Result<Answer, Refusal>`.
+/// The others are sent only in response to [`Request::Versioned`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Response {
     Answer(Answer),
@@ -91,7 +92,7 @@ pub(super) enum Response {
     Overview(Box<Overview>),
     /// The change is committed for this member. A learner may still have to catch up.
     Accepted(ProcessId),
-    /// The leader waits for an entry to be committed. The client repeats the change.
+    /// The leader cannot give a final response yet, so the client should repeat the call.
     Pending,
     /// The change is refused for this reason.
     Rejected(String),

@@ -1,5 +1,5 @@
-//! Forwards the requests of clients that cannot reach the leader, because they know only the
-//! addresses in their cluster file.
+//! Forwards requests to the leader. This serves clients that know only the addresses in their
+//! cluster file, when the leader is at none of them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
 use crate::window::count_shed;
 
-/// The most requests that wait for the leader.
+/// The maximum number of forwarded requests that may await the leader's response.
 const PENDING_MAX: Tunable = Tunable::new("forwarded requests", 1, 1 << 10);
 /// The time after which a forwarded request has an unknown outcome.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,8 +41,8 @@ impl Forwarder {
         PENDING_MAX.get().abs_diff(self.slots.available_permits())
     }
 
-    /// Forwards an operation to the leader, and relays the response without any nodes outside
-    /// `listed`.
+    /// Forwards an operation to the leader, and relays the response to the caller. Nodes that are
+    /// not in `listed` are removed from the response.
     pub(super) fn forward(
         &self,
         (leader, address): (ProcessId, &Address),
@@ -57,7 +57,8 @@ impl Forwarder {
         reach(Milestone::Forwarded);
         let calls = Arc::clone(&self.calls);
         calls.set_address(leader, address.clone());
-        // A versioned request is never forwarded again, and the maximum version is never outdated.
+        // Send a versioned request, so that the receiver does not forward it again. Use the maximum
+        // version, so that the receiver does not reject it as outdated.
         let request = Request::Versioned(u64::MAX, Call::Operation(operation));
         spawn(async move {
             let response = calls.ask(leader, request, deadline_in(TIMEOUT)).await;

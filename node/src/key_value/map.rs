@@ -115,7 +115,7 @@ impl StateMachine for Map {
     }
 }
 
-/// The members are the value of the reserved key.
+/// Encodes the membership as the value of the reserved key.
 impl Encoding<Pairs> for Changes {
     type Command = Command;
     type Reply = Reply;

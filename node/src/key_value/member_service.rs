@@ -36,7 +36,8 @@ pub struct MemberService {
     roster: Arc<Roster>,
     /// The addresses in the cluster file.
     file: Vec<Address>,
-    /// The members that are still at those addresses. Clients without a roster know no others.
+    /// The members that are still at their addresses in the cluster file. A client without a roster
+    /// can reach only these.
     listed: ProcessSet,
     forwarder: Forwarder,
     coordinator: Coordinator<(Change, Caller)>,
@@ -47,7 +48,8 @@ pub struct MemberService {
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
-    /// The changes that wait for members to come up or go down, and since when.
+    /// The changes that are waiting for members to come up or go down, each with the time at which
+    /// it began to wait.
     settling: Vec<(Change, Instant)>,
 }
 
@@ -114,10 +116,11 @@ impl MemberService {
         }
     }
 
-    /// Saves the roster before a membership update is logged. Older releases would misread the
-    /// update, and refuse a store with a roster.
+    /// Saves the roster before a membership update is logged. Older releases refuse a store that
+    /// has a roster, which keeps them from misreading the update.
     fn mark_store(&mut self) {
-        // Each write wakes the event loop, which repeats a refused proposal.
+        // Save only once. Each write wakes the event loop, so a refused proposal would otherwise be
+        // retried in a busy loop.
         if !std::mem::replace(&mut self.is_marked, true) {
             self.peers.save();
         }
@@ -157,8 +160,8 @@ impl MemberService {
         let Role::Leader(leader) = &state.role else {
             return self.redirect(state);
         };
-        // Until it commits an entry of its own term, a new leader may not have applied the latest
-        // change.
+        // Make the client retry until this leader has committed an entry of its own term. Before
+        // that, it may not have applied the latest change.
         if state.commit < leader.first {
             return Response::Pending;
         }

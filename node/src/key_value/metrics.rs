@@ -6,7 +6,7 @@ use super::Replica;
 
 #[derive(Debug)]
 pub(super) struct Metrics {
-    /// The [gauges](super::ReplicatedLog::GAUGES) of the protocol, from the first update on.
+    /// The protocol's [gauges](super::ReplicatedLog::GAUGES), or `None` before the first update.
     of_log: Option<[Gauge; 4]>,
     waiting: Gauge,
     hash: Gauge,
@@ -35,7 +35,7 @@ impl Metrics {
             gauge.set(value as f64);
         }
         self.waiting.set(waiting as f64);
-        // A gauge represents 53 bits exactly.
+        // Export only the top 53 bits of the hash, because an `f64` cannot represent more exactly.
         (self.hash).set((state.applied.machine.pairs_hash() >> 11) as f64);
     }
 }

@@ -1,9 +1,9 @@
 //! Converts a Raft log of record version 1.
 //!
-//! Only sessions differ: in version 1 they had no client id, and another rule evicted them. No
-//! client can use such a session any more, so the conversion removes them. It replays the old rules
-//! over the log. A command that they applied loses its origin. A repeated command, a command of an
-//! evicted session and the opening of a session become no-ops.
+//! The versions differ only in their sessions: version 1 had no client ids, and a different
+//! eviction rule. No client can use such a session any more, so the conversion removes all sessions
+//! by replaying the log under the old rules. An applied command is kept without its origin.
+//! Duplicate commands, commands of evicted sessions and entries that open a session become no-ops.
 //!
 //! Each converted entry depends only on the log before it. By the Log Matching property, all nodes
 //! therefore agree on it, wherever their snapshots end.
@@ -17,15 +17,16 @@ use serde::Deserialize;
 
 use super::{Command, Map, Reply};
 
-/// The limit on open sessions in version 1. It had no setting.
+/// The limit on open sessions in version 1, where it was not configurable.
 const SESSIONS_MAX: usize = 1 << 14;
-/// The entries of one batch in the converted log. A batch is freed only as a whole.
+/// The maximum number of entries in a batch of the converted log. Batches are kept small, because
+/// their memory is freed only as a whole.
 const BATCH_MAX: usize = 1 << 10;
 
 #[derive(Deserialize)]
 pub(super) enum Record {
     Term(Term, Option<ProcessId>),
-    /// The last index that stays, and batches of entries.
+    /// The index after which the log is truncated, and the batches of entries to append there.
     Append(Index, Vec<(Term, Vec<Entry>)>),
     /// The last position, the chunks, and whether the entries after the snapshot are kept.
     Snapshot(Position, Vec<Chunk>, bool),
@@ -37,7 +38,7 @@ pub(super) enum Entry {
     OpenSession {
         _ticket: u64,
     },
-    /// The session and the sequence number, and the command.
+    /// The command's origin (session id and sequence number), and the command.
     Command(Option<(Index, u64)>, Command),
 }
 
@@ -59,7 +60,7 @@ pub(super) struct Session {
 #[derive(Default)]
 struct Sessions {
     open: BTreeMap<Index, Session>,
-    /// The last use and the name of each open session.
+    /// The open sessions as `(index of last use, session id)`, least recently used first.
     by_use: BTreeSet<(Index, Index)>,
 }
 
@@ -100,7 +101,8 @@ impl Sessions {
         raft::Entry::NoOp
     }
 
-    /// Uses a session. Returns whether its command is applied.
+    /// Records a command in its session. Returns whether the command is applied, which requires an
+    /// open session and a new sequence number.
     fn accept(&mut self, index: Index, name: Index, sequence: u64) -> bool {
         let Some(mut session) = self.open.remove(&name) else {
             return false;
@@ -114,7 +116,8 @@ impl Sessions {
     }
 }
 
-/// Returns the fewest current records that hold the same term, vote, map and log.
+/// Converts the records to the current version. The result is the shortest list of records with the
+/// same term, vote, map and log.
 pub(super) fn convert(records: Vec<Record>) -> Vec<raft::Record<Map>> {
     let mut durable = Durable::<Map>::default();
     let mut snapshot = None;

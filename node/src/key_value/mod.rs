@@ -108,8 +108,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command is refused when the disk is nearly full. Deletes and new sessions stay
-    /// possible, because clients need them to free space.
+    /// Whether the command stores a value. Only such commands are refused when the disk is nearly
+    /// full, because clients need deletes and new sessions to free space.
     fn stores_a_value(&self) -> bool {
         matches!(
             self,

@@ -28,7 +28,7 @@ pub enum Operation {
     Status,
     /// Transfers leadership. Answered by [`Answer::Leads`].
     TransferLeadership {
-        /// The target. `None`: the first node that has the whole log.
+        /// The new leader, or `None` for the first follower that has the whole log.
         to: Option<ProcessId>,
     },
     /// Begins a consistent backup, which includes all writes acknowledged so far. Answered by

@@ -52,7 +52,7 @@ impl<'de> Visitor<'de> for Piece {
         Ok(pack(bytes))
     }
 
-    /// For formats that represent bytes as a sequence, such as JSON.
+    /// Supports formats that represent bytes as a sequence, such as JSON.
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Bytes, A::Error> {
         let mut bytes = Vec::new();
         while let Some(byte) = list.next_element()? {

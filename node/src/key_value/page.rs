@@ -26,8 +26,8 @@ const PAIRS_MAX: Tunable = Tunable::new("pairs in a page of the map", 4, 1 << 7)
 /// A collection with more pages than this is freed in the background.
 pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
-/// A key and its value in one allocation: the hash of both, the length of the key, the key, the
-/// value.
+/// A key and its value in one allocation. The layout is the pair's hash, the key's length, the key
+/// and then the value.
 #[derive(Clone)]
 struct Pair(Arc<[u8]>);
 
@@ -93,7 +93,7 @@ pub(super) struct Page {
     tags: Vec<u16>,
     /// The total size of the keys and values.
     bytes: usize,
-    /// The sum of the hashes of all pairs: the order in which they were written does not matter.
+    /// The sum of the hashes of all pairs. A sum is independent of the order of writes.
     hash: u64,
 }
 
@@ -148,8 +148,8 @@ impl Page {
         place.map(|(place, _)| place)
     }
 
-    /// The value of a key. It is shared, because copying a long value for each read would stall the
-    /// node.
+    /// Returns the value of a key without copying it, because copying a large value for each read
+    /// would stall the node.
     pub(super) fn get(&self, key: &[u8]) -> Option<Bytes> {
         let mut value = Bytes::from_owner(Arc::clone(&self.pairs[self.find(key)?].0));
         value.advance(Pair::KEY + key.len());

@@ -26,7 +26,7 @@ pub struct Chunk {
 }
 
 impl Chunk {
-    /// A chunk with one extra pair, for a snapshot of `beside`.
+    /// Creates a chunk that contains only the given pair, to be appended to a snapshot of `beside`.
     pub(super) fn of_pair(beside: &Pairs, key: &[u8], value: &[u8]) -> Self {
         let mut page = Page::default();
         page.put(key, value);
@@ -172,7 +172,7 @@ impl Pairs {
         self.pages.values().flat_map(|page| page.pairs())
     }
 
-    /// The pairs from this key on.
+    /// The pairs whose keys are at least `key`, in order.
     fn pairs_from(&self, key: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> + use<'_> {
         let begin = self.pages.range(..=First::from(key)).next_back();
         let before = begin.map_or(0, |(_, page)| page.rank(key));

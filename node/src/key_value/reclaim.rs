@@ -1,8 +1,9 @@
 //! Decides when a node returns the space of deleted keys to the file system.
 //!
-//! A deleted key stays on the disk, in the snapshot or in the log, until the next snapshot. The
-//! node therefore takes a snapshot early, and then shrinks its file. Both take time in proportion
-//! to the live data, so the node waits until the gain is a fixed fraction of that data.
+//! A deleted key stays on the disk, in the snapshot or in the log, until the next snapshot. To
+//! reclaim the space, the node takes a snapshot early, and then shrinks its file. Both take time in
+//! proportion to the live data, so the node waits until the reclaimable space reaches a fixed
+//! fraction of that data.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +15,7 @@ use crate::storage::DiskSpace;
 
 /// The minimum interval between decisions grows by one second for this many bytes of live data.
 const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
-/// The smallest gain, in bytes, that is worth a snapshot on a nearly full disk.
+/// On a nearly full disk, an early snapshot must be expected to free at least this many bytes.
 const GAIN_MIN: Tunable = Tunable::new("gain of an early snapshot", 1 << 16, 1 << 20);
 
 #[derive(Debug)]
@@ -45,15 +46,16 @@ impl Reclaim {
     /// snapshot is due.
     pub(super) fn update(&mut self, state: &Replica<'_>, disk: &DiskSpace, log_bytes_max: u64) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
-        // After a restart, the map lacks data until the node has learned the commit index.
+        // Wait until the state is current. After a restart, the map is incomplete until the node
+        // learns the commit index, so the live data would be underestimated.
         if self.goal.is_some() || !state.is_current || now() < self.next_decision {
             return;
         }
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
         self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
-        // The gain is relative to the last attempt, so that fixed overhead does not trigger endless
-        // attempts.
+        // Estimate the reclaimable space from the changes since the last attempt. Otherwise the
+        // file's fixed overhead would trigger endless attempts.
         let grown = disk.occupied().saturating_sub(self.smallest_file);
         let gain = (grown + self.live_then).saturating_sub(live);
         let gain_min = GAIN_MIN.get() as u64;
@@ -76,7 +78,8 @@ impl Reclaim {
         self.goal.is_some_and(|goal| state.compacted() < goal)
     }
 
-    /// Returns true once, when the snapshot has replaced the log.
+    /// Whether the file should shrink now. Returns true only once, after a snapshot has covered
+    /// `goal`.
     pub(super) fn take_shrink(&mut self, state: &Replica<'_>) -> bool {
         let is_due = self.goal.is_some() && !self.needs_snapshot(state);
         if is_due {

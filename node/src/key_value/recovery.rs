@@ -11,9 +11,9 @@ use crate::storage::{Error, Identity, Store};
 
 /// The contents of one node's store.
 ///
-/// A node does not know how much of its log is committed, and an entry at the very end may have
-/// been acknowledged. The whole log is therefore applied. Writes that never reached this node are
-/// missing.
+/// A node may not know how much of its log is committed, so even its last entry may have been
+/// acknowledged to a client. Recovery therefore applies the whole log. Writes that never reached
+/// this node are missing.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Survivor {
@@ -113,7 +113,8 @@ fn fold<D: DiskState>(records: Vec<D::Record>) -> D {
     durable
 }
 
-/// Starts a single server, which applies its log, so that sessions filter repeated commands.
+/// Applies the log by starting a single server on it, and returns the server's state. The server's
+/// sessions filter out duplicate commands.
 fn start<P: Protocol>(protocol: Option<P>, durable: P::Durable) -> P::State {
     let (protocol, me) = (
         protocol.expect("one server is a valid cluster"),

@@ -25,7 +25,7 @@ pub struct Replica<'a> {
     pub(super) campaigns: bool,
     pub(super) commit: Index,
     pub(super) last: Index,
-    /// Whether the server has applied what was committed before this epoch, as far as it knows.
+    /// Whether, as far as it knows, the server has applied all entries committed in earlier terms.
     pub(super) is_current: bool,
     pub(super) applied: &'a Applied<Map>,
     pub(super) snapshot: Option<&'a Snapshot<Map>>,
@@ -71,7 +71,8 @@ pub trait ReplicatedLog {
     /// The protocol's outputs.
     type Output: Into<Output<Map>>;
 
-    /// The gauges for whether the node leads, its epoch, its commit index and its last index.
+    /// The names of four gauges: whether the node is the leader, its term or ballot, its commit
+    /// index and its last index.
     const GAUGES: [&'static str; 4];
 
     /// Whether an election transfers entries, and may therefore need more than one election
@@ -101,10 +102,11 @@ pub trait ReplicatedLog {
     /// `None` if the message says nothing about that.
     fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
 
-    /// Whether a message only announces the commit index. The next entries announce it too.
+    /// Whether a message only announces the commit index. Such a message can be delayed, because
+    /// the next message with entries also carries that index.
     fn is_commit_notice(message: &Self::Message) -> bool;
 
-    /// The durations of a timer that is set in this state.
+    /// The range of durations for a timer that is set in this state.
     fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
         timeouts.of_server(self.replica(ProcessId(0)).leadership.is_some(), timer)
     }
@@ -276,7 +278,8 @@ impl ReplicatedLog for multi_paxos::State<Map> {
         Box::new(self.log.clone())
     }
 
-    /// Votes of earlier ballots beyond the leader's log stay until new commands fill their slots.
+    /// Counts only the votes of the current ballot. Votes of earlier ballots may lie beyond the end
+    /// of the leader's log, and remain there until new commands fill their slots.
     fn uncommitted(&self) -> u64 {
         let slots = self.commit + 1..=self.log.last();
         slots

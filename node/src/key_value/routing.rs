@@ -18,7 +18,8 @@ use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 pub(super) struct Router {
     pub(super) calls: Calls<Response>,
     known: Mutex<Known>,
-    /// Lets only one of many concurrent requests ask an unexpected node for its roster.
+    /// Ensures that only one request at a time fetches the roster from a node that has responded at
+    /// another member's address.
     inquiry: Semaphore,
 }
 
@@ -26,7 +27,7 @@ pub(super) struct Router {
 struct Known {
     /// The latest roster, once the members have changed.
     roster: Option<Roster>,
-    /// Never empty.
+    /// The ids of the current members. This set is never empty.
     members: BTreeSet<ProcessId>,
 }
 
@@ -39,7 +40,8 @@ impl Known {
 /// A call in the encoding that a node understands.
 struct Encoded<'a> {
     call: &'a Call,
-    /// `None` for a node that does not support membership changes.
+    /// The version of the client's roster, or `None` if the node does not support membership
+    /// changes.
     version: Option<u64>,
 }
 
@@ -109,7 +111,8 @@ impl Router {
         *next.or(members.first()).expect("a cluster has nodes")
     }
 
-    /// Sends a call to a node. If the node has a newer roster, adopts that and sends it again.
+    /// Sends a call to a node. If the node responds with a newer roster, the client adopts the
+    /// roster and repeats the call.
     pub(super) async fn ask(
         &self,
         speaker: Speaker,

@@ -73,7 +73,8 @@ impl KeyValue {
         &self.settings
     }
 
-    /// Serves an operation. If the client knows only some nodes, the response names no others.
+    /// Serves an operation. If `known` is given, the response mentions only those nodes, because
+    /// the client has no addresses for the others.
     pub(super) fn serve(
         &mut self,
         state: &Replica<'_>,
@@ -234,7 +235,7 @@ impl KeyValue {
                 .filter_map(|(ticket, _)| self.waiting.take_by_ticket(*ticket))
                 .collect(),
             Request::TakeSnapshot | Request::Compact => Vec::new(),
-            // Another transfer is under way: the client waits for its end.
+            // Another transfer is under way, so let the client wait for its result.
             Request::Transfer(_) if why == log::Refusal::Transferring => Vec::new(),
             Request::Transfer(_) => self.transfers.on_failure(),
         };
@@ -260,7 +261,8 @@ fn fits(operation: &Operation) -> bool {
             }
         },
         Operation::Read(Query::Get { key }) => key.len() <= KEY_MAX,
-        // The immediate successor of the longest key is one byte longer.
+        // A bound may exceed `KEY_MAX` by one byte, so that a range can continue just after a key
+        // of maximum length.
         Operation::Read(Query::Range { from, to, .. }) => {
             to.iter().chain([from]).all(|key| key.len() <= KEY_MAX + 1)
         }
@@ -273,7 +275,8 @@ fn fits(operation: &Operation) -> bool {
     }
 }
 
-/// For Raft, Multi-Paxos, or a protocol with the types of either.
+/// The key-value service runs on Raft, on Multi-Paxos, and on any protocol that has the same
+/// associated types as one of them.
 impl<P> Service<P> for KeyValue
 where
     P: Protocol<Timer = Timer, Request = Request<Map>>,
@@ -297,7 +300,8 @@ where
         }
         match <P::State as ReplicatedLog>::replication(&message) {
             Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
-            // The response to a commit notice would reveal the gap too.
+            // Drop commit notices too while the node refuses values. Its response would reveal the
+            // gap in its log, and make the leader resend them.
             None if <P::State as ReplicatedLog>::is_commit_notice(&message) => {
                 self.space.admits(false).then_some(message)
             }

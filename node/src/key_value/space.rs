@@ -1,8 +1,9 @@
 //! The service's policy for nearly full disks.
 //!
 //! A follower with a nearly full disk stops storing values, and falls behind. If the quorum needs
-//! that follower, the leader refuses new values instead, and the follower stores those already in
-//! the log. Otherwise no later delete could commit, and clients could not free any space.
+//! that follower, this would keep deletes from committing, and clients could not free any space. In
+//! that case, the leader refuses new values instead, and the follower stores those that are already
+//! in the leader's log.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -24,7 +25,7 @@ pub(super) struct Space {
     pub(super) disk: DiskSpace,
     pub(super) neighbours: Arc<Neighbours>,
     pub(super) voters: ProcessSet,
-    /// The report that the peers were last sent.
+    /// The latest report that this node has sent to its peers.
     announced: Report,
     silence: Silence,
     /// Whether the node is currently refusing its leader's values.
@@ -43,7 +44,8 @@ struct Silence {
 }
 
 impl Space {
-    /// A follower counts as down after one or two periods of `silence`.
+    /// Creates the policy for the node `me`. A follower counts as down once it has sent nothing for
+    /// between one and two times `silence`.
     pub(super) fn new(me: ProcessId, silence: Duration) -> Self {
         Self {
             me,
@@ -112,7 +114,8 @@ impl Space {
     pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
-        // Otherwise only the message of another leader would clear this.
+        // Clear the flag on becoming leader. `admits` cannot do so, because it runs only for
+        // messages from another leader.
         self.is_behind &= !leads;
         let report = Report {
             is_low: self.disk.is_low(),
@@ -139,7 +142,8 @@ impl Space {
         levels.empty("reasons to refuse values", refusals);
     }
 
-    /// Whether the node stores whatever its leader sends.
+    /// Whether the node has enough space and is not behind, so its leader's messages need no
+    /// filtering.
     pub(super) fn is_ample(&self) -> bool {
         !self.is_behind && !self.disk.is_low()
     }
@@ -168,7 +172,7 @@ impl Space {
 impl Silence {
     fn update(&mut self, leads: bool, voters: ProcessSet) {
         if !leads {
-            // Followers send each other nothing.
+            // Followers send no messages to each other, so only a leader counts peers as silent.
             (self.heard.0, self.silent) = (voters, ProcessSet::default());
         } else if now() >= self.heard.1 {
             self.silent = voters.without(self.heard.0);

@@ -1,5 +1,5 @@
-//! The start of a member: it opens its store, checks that the store is its own, joins the cluster
-//! if it was added, and finds its address.
+//! The startup of a member. The node opens its store, checks that the store is its own, joins the
+//! cluster if it was added later, and finds its address.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use crate::transport::{self, CallError, listen};
 
 /// How long a joining node waits for a leader.
 const JOIN_PATIENCE: Duration = Duration::from_secs(60);
-/// How long a node that cannot listen asks its peers whether it has been moved.
+/// If a node cannot listen on its address, it asks its peers for a new address for at most this
+/// long.
 const MOVE_PATIENCE: Duration = Duration::from_secs(3);
 
 /// The flags and files with which a member is started.
@@ -32,7 +33,7 @@ pub struct Startup<'a> {
     pub disks: Disks,
     /// The contents of the roster file.
     pub roster: Option<&'a Roster>,
-    /// The settings that the store must not contradict.
+    /// The settings that must match those recorded in the store.
     pub fixed: FixedSettings,
     /// The bytes that the store of a joining node preallocates.
     pub room: u64,
@@ -120,9 +121,9 @@ impl<'a> Startup<'a> {
         self.check_disk(None)
     }
 
-    /// Opens the store, and returns it with the node's roster. With `may_join`, an added node that
-    /// has never run creates its store, and registers that with the leader. A node that was
-    /// interrupted after it created its store continues without `may_join`.
+    /// Opens the store, and returns it with the node's roster. If `may_join` is set, an added node
+    /// that has never run creates its store, and registers the store with the leader. A join that
+    /// was interrupted after the store was created resumes even without `may_join`.
     ///
     /// # Errors
     ///
@@ -167,8 +168,9 @@ impl<'a> Startup<'a> {
         })
     }
 
-    /// Listens on the member's address. If that fails, the node may have been moved while it was
-    /// down, and asks its peers. They may have no leader until this node runs.
+    /// Listens on the member's address. If that fails, the node asks its peers whether its address
+    /// changed while it was down. Any peer can answer, because the cluster may have no leader until
+    /// this node runs.
     ///
     /// # Errors
     ///
@@ -198,7 +200,7 @@ impl<'a> Startup<'a> {
             Err(storage::Error::Empty | storage::Error::Unfinished) if !has_joined => None,
             Err(error) => return Err(error.into()),
         };
-        // An empty store shows that an earlier start has begun to join.
+        // An empty store shows that an earlier join was interrupted, so resume that join.
         let has_begun = store.as_ref().map(|it| it.bytes(self.me)).transpose()? == Some(0);
         match may_join || has_begun {
             true => self.join(store).await,
@@ -231,7 +233,8 @@ impl<'a> Startup<'a> {
             .change(Change::Join { node, disk })
             .await
             .map_err(StartError::Join)?;
-        // A deposed leader may still respond with an older roster.
+        // Repeat until the roster lists this store, because a deposed leader may still respond with
+        // an older roster.
         while roster.disk(node).is_none() {
             roster = client.overview().await.map_err(StartError::Join)?.roster;
         }

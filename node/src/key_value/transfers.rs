@@ -71,7 +71,7 @@ impl Transfers {
         self.requested.drain(..).map(Request::Transfer)
     }
 
-    /// The transfer has failed. Returns the clients that waited for it.
+    /// Handles a failed transfer. Returns the clients that were waiting for it.
     pub(super) fn on_failure(&mut self) -> Vec<WaitingClient> {
         if self.departure == Departure::HandsOver {
             self.departure = Departure::Alone;

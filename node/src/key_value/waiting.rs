@@ -1,4 +1,4 @@
-//! The clients that wait for a response, and their requests that were not submitted yet.
+//! The clients that are waiting for a response, and the requests that have not been submitted yet.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -15,7 +15,7 @@ use crate::window::Arrival;
 /// The reason why a client waits for the server's output.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Purpose {
-    /// The output is the answer.
+    /// The output is sent to the client as its answer.
     Reply,
     /// The backup with this number begins after a linearizable read.
     Backup(u64),
@@ -85,7 +85,7 @@ impl Waiting {
         (self.proposals).push(Proposal::OpenSession { client, ticket });
     }
 
-    /// Proposes a command for a log that ends at `last`.
+    /// Queues a command for the next proposal. `last` is the log's last index.
     pub(super) fn execute(
         &mut self,
         origin: Origin,
@@ -93,8 +93,8 @@ impl Waiting {
         last: Index,
         waiting: WaitingClient,
     ) {
-        // A retry waits for the entry of the first attempt. Otherwise a slow leader would get more
-        // and more to write.
+        // Do not propose a retried command again, but let it wait for the first attempt's entry.
+        // Otherwise retries would add ever more writes to a slow leader.
         if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
             (earlier.caller, earlier.known) = (waiting.caller, waiting.known);
             return;
@@ -112,20 +112,21 @@ impl Waiting {
         self.reads.push((ticket, query));
     }
 
-    /// Submits a linearizable read whose value does not matter.
+    /// Queues a linearizable read only to confirm leadership. The value that it reads is ignored.
     pub(super) fn confirm(&mut self, purpose: Purpose, waiting: WaitingClient) {
         let key = bytes::Bytes::new();
         self.read(Query::Get { key }, WaitingClient { purpose, ..waiting });
     }
 
-    /// Tickets are random, because a leader may reply to a request that another node has received.
+    /// Registers a waiting client under a new ticket. Tickets are random so that they differ
+    /// between nodes: a leader may output the reply to a request that another node received.
     fn draw_ticket(&mut self, waiting: WaitingClient) -> Ticket {
         let ticket = fastrand::u64(..);
         self.by_ticket.insert(ticket, waiting);
         ticket
     }
 
-    /// All proposals as one request, and all reads as another.
+    /// Takes the queued proposals as one request, and the queued reads as another.
     pub(super) fn take_requests(&mut self) -> impl Iterator<Item = Request<Map>> + use<> {
         let proposals = std::mem::take(&mut self.proposals);
         let reads = std::mem::take(&mut self.reads);
@@ -153,7 +154,7 @@ impl Waiting {
     }
 
     pub(super) fn refuse_all(&mut self, refusal: &Refusal) {
-        // Sorted, so that a simulation repeats exactly.
+        // Respond in sorted order, so that simulations are deterministic.
         let by_ticket = BTreeMap::from_iter(self.by_ticket.drain()).into_values();
         let by_origin = BTreeMap::from_iter(self.by_origin.drain()).into_values();
         for waiting in by_ticket.chain(by_origin.map(|(waiting, _)| waiting)) {

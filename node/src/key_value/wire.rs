@@ -1,7 +1,7 @@
 //! Derives a keep-alive from the first bytes of a partly received message.
 //!
-//! Every message of both protocols begins with the number of its variant, and its term or ballot. A
-//! keep-alive needs no more, so an empty message of the same kind stands for the long one.
+//! In both protocols, every message begins with its variant number and its term or ballot. A
+//! keep-alive depends only on these, so it can be derived from an empty message of the same kind.
 
 use quorate::replicated_log::{Entries, Position, Term};
 use quorate::{multi_paxos, raft};

@@ -183,12 +183,12 @@ impl<R: three_phase_commit::Rules> Timed for three_phase_commit::ThreePhaseCommi
 #[derive(Debug)]
 pub struct Accounts {
     settings: LedgerSettings,
-    /// Each request gets its ticket when it starts.
+    /// The pending requests. Their tickets are placeholders until they are submitted.
     pending: PendingRequests<Request>,
     shards: u16,
     /// The number of transactions in doubt, as a metric.
     in_doubt: Gauge,
-    /// The number of transactions that are remembered.
+    /// The number of transactions that the commit protocol remembers, as a metric.
     remembered: Gauge,
 }
 
@@ -307,7 +307,8 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         Wire::without_repeats()
     }
 
-    /// A shard with an exhausted disk begins no transaction, but finishes those that it has begun.
+    /// Drops new work while the disk is exhausted. The shard still finishes the transactions that
+    /// it has begun.
     fn screen(&mut self, message: Message<P::Message>) -> Option<Message<P::Message>> {
         let is_work = matches!(message, Message::Work { .. });
         (!is_work || !self.pending.disk.is_exhausted()).then_some(message)

@@ -83,7 +83,8 @@ impl Client {
         match self.ask(&Operation::Read(name)).await {
             Ok(Answer::Holds(value)) => Ok(value),
             Ok(other) => Err(unexpected(&other)),
-            // A failed read has no effect that clients can observe.
+            // A read has no effect that clients can observe, so every failure can be reported as
+            // not done.
             Err(error) => Err(CallError::not_done(error.why())),
         }
     }
@@ -115,7 +116,7 @@ impl Client {
                 let ask = |wait| self.calls.attempt(node, operation, wait);
                 let (why, clue, is_overload) = match backoff.attempt(node, TURN, ask).await {
                     Ok(Answer::Full) => (FULL.to_owned(), Clue::Reason, true),
-                    // Another node may have free space.
+                    // Keep trying, because another node may have free space.
                     Ok(Answer::DiskNearlyFull) => {
                         full_disks.insert(node);
                         (DISK_NEARLY_FULL.to_owned(), Clue::Reason, false)

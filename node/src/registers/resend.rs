@@ -1,7 +1,8 @@
 //! A retransmission timeout that adapts to the measured duration of decrees.
 //!
-//! Every node proposes, so one node's window cannot bound the load on its peers. A fixed timeout
-//! would then resend messages that are merely queued, and lengthen the queues.
+//! Every node proposes, so a node's own concurrency limit cannot keep its peers from being
+//! overloaded. With a fixed timeout, the node would resend messages that are merely queued, which
+//! would lengthen the queues further.
 
 use std::time::{Duration, Instant};
 
@@ -18,9 +19,9 @@ const FACTOR_MAX: Tunable = Tunable::new("growth of the resend timeout", 1, STRE
 #[derive(Debug)]
 pub(super) struct ResendTimeout {
     least: Duration,
-    /// The decree that is being timed, and since when.
+    /// The register whose decree is being measured, and the start of the measurement.
     timed: Option<(Name, Instant)>,
-    /// The duration of the latest decree that was timed to its end.
+    /// The result of the latest completed measurement.
     latest: Duration,
 }
 
@@ -33,9 +34,10 @@ impl ResendTimeout {
         }
     }
 
-    /// The duration of a resend timer for this register: three times the latest measurement, up to
-    /// a limit. Large values take longer, so the minimum `least` is added again for each MiB of
-    /// pending requests.
+    /// Returns the resend timeout, and starts measuring this register's decree unless another is
+    /// being measured. The timeout is three times the latest measurement. Large values take longer,
+    /// so it is at least `least`, plus `least` for each MiB of pending requests. It never exceeds
+    /// [`Self::longest`].
     pub(super) fn stretch(
         &mut self,
         name: &Name,
@@ -47,14 +49,16 @@ impl ResendTimeout {
         (3 * self.latest).max(by_size).min(self.longest())
     }
 
-    /// Called after each iteration of the event loop.
+    /// Ends the measurement if its decree has finished or stalled. Called after each iteration of
+    /// the event loop.
     pub(super) fn update(&mut self, state: &State<Name, Bytes>) {
         let Some((name, since)) = &self.timed else {
             return;
         };
         match (state.get(name), elapsed(*since)) {
             (Some(Register::Open(_)), took) if took < self.longest() => return,
-            // The decree lacks a quorum or a proposer, which says nothing about the load.
+            // Discard the measurement. A decree this slow lacks a quorum or a proposer, so its
+            // duration says nothing about the load.
             (Some(Register::Open(_)), _) => {}
             (Some(Register::Chosen(_)) | None, took) => self.latest = took,
         }

@@ -82,7 +82,7 @@ impl<O: Objects> Client<O> {
             Ok(Response::Written) => Err(CallError::not_done(
                 "the node responded to a read as if it were a write",
             )),
-            // Reading changes no object.
+            // A read has no effect, so every failure can be reported as not done.
             Err(error) => Err(CallError::not_done(error.why())),
         }
     }

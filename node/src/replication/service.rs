@@ -107,7 +107,7 @@ pub type Limit<S, W> = fn(&S, &Request<String, W>) -> bool;
 /// The number of tickets available to each run of a node.
 const TICKETS: u64 = 1 << 42;
 
-/// The service of a node whose process has states `S`.
+/// A node's service for replicated objects. `S` is the type of the protocol's state.
 #[derive_where(Debug)]
 pub struct Service<O: Objects, S> {
     timeouts: ReplicationTimeouts,
@@ -115,7 +115,8 @@ pub struct Service<O: Objects, S> {
     tickets: Range<Ticket>,
     #[derive_where(skip)]
     has_room: Limit<S, O::Write>,
-    /// The requests that have started, but were not submitted yet.
+    /// The requests that have left their queues and received tickets, but have not been submitted
+    /// yet.
     requests: VecDeque<Request<String, O::Write>>,
     pending: PendingRequests<(String, replication::Operation<O::Write>)>,
 }
@@ -162,11 +163,12 @@ impl<O: Objects, S> Service<O, S> {
     }
 }
 
-/// The sequence position of a primary-backup message. A hash cannot identify its retransmissions,
-/// because they carry the sender's latest numbers.
+/// The sequence number by which the transport recognises a retransmitted primary-backup message. A
+/// hash would not work, because a retransmission carries the sender's latest counters, and may
+/// therefore differ from the original.
 fn position(message: &dyn Any) -> Option<u64> {
     match message.downcast_ref::<primary_backup::Message<String, Bytes>>()? {
-        // A link carries only one of the two kinds.
+        // A link carries either `Forward` or `Replicate` messages, so their numbers cannot collide.
         primary_backup::Message::Forward { request, .. } => Some(request.ticket),
         primary_backup::Message::Replicate { write, .. } => Some(write.written.number),
         _ => None,
@@ -213,7 +215,8 @@ where
         if key.len() > NAME_MAX || size > VALUE_MAX {
             return caller.answer(Answer::<O::Value>::TooLong);
         }
-        // Writes may wait for a node that reads do not need.
+        // Reads and writes use separate lanes, because writes may wait for a node that reads do not
+        // need.
         let lane = u64::from(is_write);
         let has_ticket = self.tickets.end - self.tickets.start > self.pending.len();
         if !has_ticket || self.pending.refuses(lane, is_write) {

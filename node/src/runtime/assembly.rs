@@ -33,7 +33,7 @@ pub struct Site {
     /// store. A new node then waits until it has been [introduced](crate::transport::introduce) to
     /// all others.
     pub disks: Disks,
-    /// The settings that the store keeps, and with which the node must always be started.
+    /// The settings that are recorded in the store, and must be the same at every start.
     pub fixed: FixedSettings,
     /// The settings that the node compares with those of its peers.
     pub agreement: Option<Agreement>,
@@ -55,7 +55,8 @@ pub struct Assembly<P: Protocol, S> {
 }
 
 impl Site {
-    /// A node in plain text with default settings. The other fields can be set afterwards.
+    /// Creates a site with default settings and without TLS. The other fields can be set
+    /// afterwards.
     pub fn new(
         cluster: &str,
         handshake: &str,

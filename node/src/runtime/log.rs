@@ -81,7 +81,7 @@ impl<P: Protocol> DiskLog<P> {
         }
     }
 
-    /// Frees the space of a record that the process will not write.
+    /// Cancels the blob of a prepared snapshot, unless the log already refers to it.
     fn cancel_prepared(&mut self, prepared: Option<Prepared<RecordOf<P>>>) {
         if let Some(prepared) = prepared.filter(|it| !self.referred.contains(&it.blob)) {
             self.blobs.cancel(prepared.blob);

@@ -23,7 +23,8 @@ pub(super) struct Metrics {
 
 impl Metrics {
     pub(super) fn new() -> Self {
-        // Services count these. Registering the counter lets an alert see its first increase.
+        // The services increment this counter. Register it at zero, so that an alert can see its
+        // first increase.
         counter!("quorate_requests_shed_total").increment(0);
         Self {
             turns: counter!("quorate_turns_total"),

@@ -61,7 +61,7 @@ pub use trace::Trace;
 pub enum Inspection<'a, P: Protocol> {
     /// The process starts with these contents of its disk.
     Recovered(&'a P::Durable),
-    /// This record is the next one on its way to the disk.
+    /// The node is passing this record to the log. The record is not durable yet.
     Written(&'a RecordOf<P>),
     /// The process has learned that this many further records are durable.
     Durable(usize),

@@ -33,9 +33,9 @@ pub struct NodeSettings {
     /// The longest time for which lazy records are buffered, so that they can share a sync with
     /// later records. A crash loses them, which protocols must tolerate.
     pub lazy_max: Duration,
-    /// The most bytes of records that may wait for the disk. Above this limit, the node drops its
-    /// peers' messages, because a majority with faster disks could otherwise fill its memory. It
-    /// still serves clients, whose pending requests have separate limits.
+    /// The maximum size of the records that wait for the disk, in bytes. Above this limit, the node
+    /// drops its peers' messages, because a majority with faster disks could otherwise fill its
+    /// memory. It still serves clients, whose pending requests have separate limits.
     pub backlog_max: usize,
 }
 
@@ -53,7 +53,7 @@ impl Default for NodeSettings {
 }
 
 impl NodeSettings {
-    /// Returns an error if one of these limits is zero, because nothing would fit.
+    /// Returns an error if a limit that must be positive is zero.
     pub(super) fn check(&self) -> Result<(), ConfigurationError> {
         let limits = [
             ("inbox_max", self.inbox_max),
@@ -158,7 +158,8 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             result = turns::run(self.boxed(), stop, readiness, checks) => result,
         };
         readiness.set(false);
-        // After one thread has found damage, the others see only that the engine has stopped.
+        // Prefer the error of the integrity check, which names the cause. After one thread has
+        // found damage, the others see only that the engine has stopped.
         result.map_err(|error| integrity.check().err().map_or(error, Error::from))
     }
 

@@ -85,7 +85,8 @@ pub struct Given {
 struct Clocked<'a, P: Protocol, H> {
     host: &'a mut H,
     timers: &'a mut Timers<P::Timer>,
-    /// The timers that the step has set. They start when it has ended.
+    /// The timers that the current step has set. They start after the step, because their durations
+    /// may depend on the new state.
     set: SmallVec<[P::Timer; 2]>,
 }
 

@@ -47,7 +47,8 @@ impl<Timer: Ord + Clone> Timers<Timer> {
         }
     }
 
-    /// The size of the larger index, so that a leak in either one shows.
+    /// The number of running timers. It takes the larger of the two collections, to reveal a leak
+    /// in either.
     pub(super) fn count(&self) -> usize {
         self.by_timer.len().max(self.by_time.len())
     }

@@ -117,7 +117,8 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
 struct Turns<P: Protocol, S> {
     process: Process<P>,
     surroundings: Surroundings<P::Message, S>,
-    /// Declared before `writer`, so that it is dropped first: the two share the store.
+    /// This field is declared before `writer`, with which it shares the store, so that it is
+    /// dropped first.
     log: DiskLog<P>,
     /// The blobs to which the log referred before it was last replaced.
     obsolete: Vec<Blob<RecordOf<P>>>,
@@ -287,12 +288,13 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             self.shrinks = false;
             self.log.blobs.shrink();
         }
-        // The old data is deleted first, so that the disk never needs space for three copies.
+        // Start no snapshot while the log is being replaced. The old data must be deleted first, so
+        // that the disk never needs space for three copies.
         let may_be_replacing =
             self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
         if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
         {
-            // The records so far must precede the reserved positions.
+            // Append the pending records first, because they must precede the reserved positions.
             self.give()?;
             self.log
                 .prepare(&self.process, record, &durable, self.log_bytes);
@@ -319,7 +321,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             bytes,
             max.saturating_add(max.max(1 << 13)),
         );
-        // A log begins with its checkpoint, which is at most half of the limit.
+        // The stored log also contains its checkpoint, so allow for that. A checkpoint is at most
+        // half of `log_bytes_max`.
         let stored = self.log.blobs.stored_bytes(self.process.me()) as u64;
         levels.at_most("bytes in the stored log", stored, bytes.saturating_add(max));
         self.log.add_levels(&mut levels);
@@ -329,7 +332,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels
     }
 
-    /// When the next timer expires, or lazy records or messages have waited for long enough.
+    /// The earliest time at which a timer expires, lazy records must be written, or deferred
+    /// messages must be sent.
     fn next_alarm(&self) -> Option<Instant> {
         let write = self.lazy_since.map(|since| since + self.settings.lazy_max);
         let send = self.surroundings.network.next_due();

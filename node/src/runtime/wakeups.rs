@@ -44,7 +44,7 @@ pub(super) enum Finished {
 type PollInboxes<'a> = dyn FnMut(&mut Context<'_>) -> bool + Send + 'a;
 
 pub(super) struct Wakeups {
-    /// The writes that have finished, for the next turn.
+    /// The finished writes that the next iteration of the event loop will handle.
     pub(super) done: Vec<Written>,
     written: UnboundedReceiver<Written>,
     /// A future that reports when postponed writes can resume. `None` once shutdown has begun.
@@ -54,7 +54,7 @@ pub(super) struct Wakeups {
 }
 
 impl Wakeups {
-    /// Also returns the channel for finished writes.
+    /// Creates the event sources, and returns them with the sender for reporting finished writes.
     pub(super) fn new(
         stop: CancellationToken,
         space: DiskSpace,
@@ -67,7 +67,7 @@ impl Wakeups {
                 .await
                 .is_some()
             {
-                // The receiver outlives this future.
+                // Sending cannot fail, because the receiver outlives this future.
                 let _ = to_space.send(Ok(Finished::Space));
             }
         };
@@ -113,16 +113,16 @@ impl Wakeups {
             yield_now().await;
         }
         if deadline.is_some_and(|at| elapsed(at) > OVERDUE) {
-            // The node was paused or had no CPU time. It receives the messages that have arrived
-            // meanwhile before its timer fires.
+            // The node was paused or starved of CPU time. Sleep briefly, so that the socket tasks
+            // can deliver waiting messages before the overdue timer fires.
             sleep(OVERDUE / 10).await;
         }
         (self.done).extend(std::iter::from_fn(|| self.written.try_recv().ok()));
         None
     }
 
-    /// Keeps an earlier alarm instead of resetting it. That alarm causes one idle iteration, and is
-    /// then set again.
+    /// Sets the alarm to `deadline`, unless it is already set to an earlier time. An alarm that
+    /// fires too early costs only one idle iteration, after which it is set again.
     fn set_alarm(&mut self, deadline: Option<Instant>) {
         if let Some(at) = deadline
             && self.alarm.as_ref().is_none_or(|(_, set)| *set > at)

@@ -124,7 +124,8 @@ impl Batch {
 
     /// Adds a write that replaces the process's log.
     fn put_in_place(&mut self, process: ProcessId, write: Write) {
-        // The process's earlier records in this batch are replaced too.
+        // Drop the process's earlier writes from this batch, because the new write supersedes them.
+        // The roster is not part of the log, so it stays.
         (self.0).retain(|(writer, write)| *writer != process || matches!(write, Write::Roster(_)));
         self.0.push((process, write));
     }

@@ -69,8 +69,9 @@ impl Store {
                 let format = roster.map_or(FORMAT, |_| FORMAT_WITH_ROSTER);
                 tables::commit_twice(&engine.database, |transaction| {
                     transaction.open_table(IDENTITY)?.remove(LOG_KEY)?;
-                    // The high-water mark counts the log file's bytes. Incrementing the run count
-                    // keeps the store ahead of the mark without them.
+                    // The high-water mark includes the log file's position, which is lost here.
+                    // Increment the run count, so that the store does not appear to be behind its
+                    // mark.
                     tables::put_number(transaction, OPENED_KEY, store.opened + 1)?;
                     tables::put_number(transaction, FORMAT_KEY, format)
                 })?;

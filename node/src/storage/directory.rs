@@ -18,14 +18,16 @@ pub const LOG_FILE_NAME: &str = "quorate.wal";
 pub const MARK_FILE_NAME: &str = "quorate.mark";
 /// The temporary name of the tables' file while the store is being created.
 const UNFINISHED: &str = "quorate.redb.unfinished";
-/// The copies of its configuration that a node keeps beside its store. They contain no data.
+/// The names of the configuration copies that a node keeps beside its store. They hold no
+/// replicated data, so they do not prevent the creation of a store.
 const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 
 /// Creates the file for a new store's tables. A file left by an interrupted creation is
 /// overwritten, because it holds no acknowledged data.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     let names = file_system().prepare_directory(directory)?;
-    // A log file without the unfinished tables may belong to a node that has run.
+    // A log file counts as a leftover only if the unfinished database file is there too. Otherwise
+    // it may hold the data of a node that has run.
     let is_unfinished = names.iter().any(|name| name == UNFINISHED);
     let is_leftover = |name: &str| is_leftover(name) || (is_unfinished && name == LOG_FILE_NAME);
     if !(names.iter()).all(|name| name.to_str().is_some_and(is_leftover)) {
@@ -45,12 +47,14 @@ fn is_leftover(name: &str) -> bool {
 
 /// Creates an empty log file. The caller must hold the lock on the tables.
 pub(super) fn create_log(directory: &Path) -> Result<Box<dyn Disk>, Error> {
-    // The name of the tables must be durable first.
+    // Make the database file's directory entry durable first. A log file that survived a crash on
+    // its own would look like a damaged store.
     file_system().sync_directory(directory)?;
     Ok(file_system().open(&directory.join(LOG_FILE_NAME), Access::Overwrite)?)
 }
 
-/// Makes a file usable by the owner of the tables, who need not be the user who created it.
+/// Gives a file the same owner as the database file, in case another user, such as root, has
+/// created it.
 pub(super) fn share(directory: &Path, name: &str) -> io::Result<()> {
     file_system().copy_owner(&directory.join(FILE_NAME), &directory.join(name))
 }
@@ -99,7 +103,7 @@ pub(super) fn open_log(directory: &Path, access: Access) -> Result<Box<dyn Disk>
     }
 }
 
-/// With [`Access::Read`], all writes stay in memory.
+/// Opens a file of the store. With [`Access::Read`], an overlay keeps all writes in memory.
 fn open_file(path: &Path, access: Access) -> io::Result<Box<dyn Disk>> {
     let file = file_system().open(path, access)?;
     Ok(match access {

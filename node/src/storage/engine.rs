@@ -12,7 +12,7 @@ use super::tables::{self, FORMAT_KEY, FORMAT_WITH_ROSTER};
 #[derive(Debug)]
 pub(super) struct Engine {
     pub(super) database: Database,
-    /// `None` in formats 2 and 3.
+    /// The log file, or `None` in formats 2 and 3.
     pub(super) log: Option<Log>,
 }
 
@@ -44,7 +44,8 @@ impl Engine {
 
 /// Locks the engine for a read or a write.
 pub(super) fn shared(engine: &RwLock<Engine>) -> RwLockReadGuard<'_, Engine> {
-    // redb refuses further transactions itself if a panic has left it inconsistent.
+    // Poisoning can be ignored, because redb itself refuses further transactions if a panic has
+    // left it inconsistent.
     engine.read().unwrap_or_else(PoisonError::into_inner)
 }
 

@@ -1,4 +1,4 @@
-//! Entries: the writes of a batch, with the numbers that their records have in the store.
+//! Converts the writes of a batch to *entries*, in which each record has its sequence number.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +46,8 @@ impl Begin {
     }
 }
 
-/// Assigns numbers to records. The numbers of a process never restart.
+/// Assigns sequence numbers to records. A process's numbers keep increasing, even when its log is
+/// replaced.
 #[derive(Debug, Default)]
 pub(super) struct Numbering {
     /// The number of each process's next record.

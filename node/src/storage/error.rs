@@ -38,7 +38,7 @@ pub enum Error {
     Foreign {
         /// The identity that the store names.
         found: Identity,
-        /// The identity of the node that was to start.
+        /// The identity of the node that tried to open the store.
         expected: Identity,
     },
     /// The cluster file lists a different store for the node.

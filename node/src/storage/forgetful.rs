@@ -150,7 +150,8 @@ impl ForgetfulDisk {
     /// `is_lost` decides for each sector of each unsynced write.
     ///
     /// Linux does this when a sync fails: it marks the pages as clean, so later syncs skip them.
-    /// Before a [crash](Self::crash), this tears writes so that any of their sectors survive.
+    /// Calling this before a [crash](Self::crash) simulates torn writes in which an arbitrary
+    /// subset of the sectors survives.
     pub fn lose_sectors(&self, mut is_lost: impl FnMut() -> bool) {
         let unsynced = &mut self.contents().unsynced;
         for operation in std::mem::take(unsynced) {
@@ -171,7 +172,8 @@ impl ForgetfulDisk {
     }
 
     /// Evicts some pages from the cache, so that reads no longer return their
-    /// [lost sectors](Self::lose_sectors). `is_evicted` decides for each page that has any.
+    /// [lost sectors](Self::lose_sectors). `is_evicted` is called once for each page with lost
+    /// sectors.
     pub fn evict(&self, mut is_evicted: impl FnMut() -> bool) {
         let contents = &mut *self.contents();
         let mut stored = contents.synced.clone();

@@ -104,7 +104,8 @@ impl Integrity {
     }
 
     fn is_in_place(&self, file: &NamedFile) -> io::Result<bool> {
-        // Do not wait for the lock: a resize can be slow, and checks the length itself.
+        // Skip the length check if a resize holds the lock. A resize can be slow, and checks the
+        // length itself.
         let expected = file.length.try_read();
         let (id, length) = file_system().file_id_and_length(&file.path)?;
         match expected {

@@ -37,11 +37,13 @@ pub(super) struct Progress {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Gap {
-    /// The store is this many starts of the node behind, and lacks everything written since.
+    /// The store is missing this many of the node's latest starts, and everything written after
+    /// them.
     Starts(u64),
     /// A store of format 2 or 3 lacks this many records.
     Records(u64),
-    /// The log file lacks this many bytes. The figure is too high by one for each record.
+    /// The log file lacks about this many bytes. The figure overstates the loss by one byte for
+    /// each missing record.
     Bytes(u64),
 }
 
@@ -85,8 +87,8 @@ impl Display for Gap {
 /// Writes the mark of one store.
 #[derive(Debug)]
 pub(super) struct Mark {
-    /// `None` after a failure. The store then works without a mark, for example on a full disk.
-    /// The wrapper keeps [`Store`](super::Store) unwind-safe.
+    /// The mark's file, or `None` after an I/O error such as a full disk. The store then works
+    /// without a mark. `AssertUnwindSafe` keeps [`Store`](super::Store) unwind-safe.
     file: Option<AssertUnwindSafe<Box<dyn Disk>>>,
     seed: u64,
 }
@@ -124,7 +126,8 @@ pub(super) fn read(directory: &Path, incarnation: &Incarnation) -> io::Result<Op
     if let Err(error) = file.and_then(|file| file.read(0, &mut bytes)) {
         return match error.kind() {
             NotFound | UnexpectedEof | PermissionDenied | IsADirectory => Ok(None),
-            // Ignoring the error would overwrite a mark that may be ahead of the store.
+            // Report any other error. If it were ignored, the node would overwrite a mark that may
+            // prove a lost commit.
             kind => Err(io::Error::new(kind, format!("{MARK_FILE_NAME}: {error}"))),
         };
     }

@@ -21,11 +21,11 @@ pub struct Version1Log {
 }
 
 impl Version1Log {
-    /// Decodes the records as values of the type that wrote them, or of one with the same encoding.
+    /// Decodes the records. `R` must have the same encoding as the original record type.
     ///
     /// # Errors
     ///
-    /// If a record is not such a value.
+    /// If a record cannot be decoded as an `R`.
     pub fn decode<R: DeserializeOwned>(&self) -> Result<Vec<R>, Error> {
         let records = self.records.iter();
         records

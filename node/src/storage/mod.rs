@@ -164,7 +164,7 @@ pub fn size<D: DiskState>(
 pub struct Store {
     engine: Arc<RwLock<Engine>>,
     integrity: Integrity,
-    /// `None` for a store that is read-only or has no directory.
+    /// The high-water mark, or `None` if the store is read-only or has no directory.
     mark: Option<Mark>,
     numbering: Numbering,
     /// The number of the next blob.
@@ -194,7 +194,8 @@ impl Store {
         }
     }
 
-    /// A handle that reports damage, or the removal of the file, while others own the store.
+    /// Returns a handle for checking whether the store's files were damaged or removed. It remains
+    /// usable after the store has moved to another thread.
     pub(crate) fn integrity(&self) -> Integrity {
         self.integrity.clone()
     }

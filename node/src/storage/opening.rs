@@ -49,7 +49,7 @@ impl Store {
             Ok(store) => store,
             Err(Error::InUse) => return Err(Error::InUse),
             Err(error) => {
-                // The files are of no use, and may have filled the disk.
+                // Remove the incomplete files, because they may have filled the disk.
                 directory::abandon(directory)?;
                 return Err(error);
             }
@@ -135,15 +135,16 @@ impl Store {
         Self::open_in(directory, Access::Read, Some(identity))
     }
 
-    /// Opens a store, unless it is behind the mark in its directory. Without an identity, it may
-    /// belong to any node.
+    /// Opens a store, and fails if it is behind its high-water mark. If `identity` is `None`, the
+    /// store may belong to any node.
     pub(super) fn open_in(
         directory: &Path,
         access: Access,
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load_from(directory, access, identity)?;
-        // Check before counting this run. Otherwise the next attempt could pass the check.
+        // Check the mark before incrementing the run count. Otherwise the increment could put the
+        // store ahead of its mark, and hide the loss from the next start.
         if store.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
@@ -213,7 +214,7 @@ impl Store {
         Ok((store, recovery))
     }
 
-    /// Verifies a store. Also returns the number of its records.
+    /// Loads and verifies a store. Returns it with the number of its records.
     fn load(
         disk: Box<dyn Disk>,
         log: impl LogFile<Box<dyn Disk>>,
@@ -224,7 +225,7 @@ impl Store {
             return Err(Error::Empty);
         }
         let mut builder = builder();
-        // Otherwise redb would not verify a file that was closed cleanly.
+        // Always verify the file. By default, redb skips this if the file was closed cleanly.
         builder.set_check_integrity_on_open(true);
         let (disk, integrity) = VerifiedDisk::new(disk, access);
         let database = builder.create_with_backend(disk)?;
@@ -238,7 +239,8 @@ impl Store {
         Self::of(Engine { database, log }, integrity)
     }
 
-    /// Finds the ends of the logs, and the blobs that they refer to. Also counts the records.
+    /// Builds a store by scanning its records, to find the end of each log and the blobs in use.
+    /// Also returns the number of records.
     fn of(engine: Engine, integrity: Integrity) -> Result<(Self, u64), Error> {
         let (mut numbering, mut records, mut referred) = (Numbering::default(), 0, Vec::new());
         let contents = Contents::new(&engine)?;
@@ -252,7 +254,8 @@ impl Store {
             referred.extend(Reference::decode(bytes));
             Ok(())
         })?;
-        // A log may have been replaced by an empty one.
+        // A log that was replaced by an empty one has no records, so its numbering continues from
+        // its recorded start.
         for (process, begin) in &contents.begins {
             numbering.next.entry(*process).or_insert(begin.first);
         }
@@ -304,8 +307,8 @@ impl Store {
         let mut mark = Mark::new(directory, &self.incarnation()?);
         mark.write(self.progress());
         self.mark = Some(mark);
-        // Root may have created either file. Errors are ignored, because the mark is optional and
-        // the log file is already open.
+        // Give both files to the store's owner, because root may have created them. Errors are
+        // ignored, because the mark is optional and the log file is already open.
         for name in [MARK_FILE_NAME, LOG_FILE_NAME] {
             let _ = directory::share(directory, name);
         }

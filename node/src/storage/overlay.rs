@@ -21,7 +21,8 @@ const PAGE: u64 = 4096;
 #[derive(Debug)]
 pub(super) struct Overlay {
     disk: Box<dyn Disk>,
-    /// `None` before the first change, because the disk's length may change until redb locks it.
+    /// The changes in memory, or `None` before the first one. They are initialised lazily, because
+    /// the disk's length may change until redb locks it.
     changes: Mutex<Option<Changes>>,
 }
 
@@ -149,7 +150,8 @@ impl Disk for Overlay {
         self.disk.close()
     }
 
-    // A shared lock excludes a running node, and needs no permission to write.
+    // Take shared locks instead of exclusive ones. They still exclude a running node, but need no
+    // write permission.
     forward_locks! {
         try_lock_range => try_lock_shared_range -> bool,
         try_lock_shared_range => try_lock_shared_range -> bool,

@@ -29,7 +29,8 @@ pub(super) struct Contents<'a> {
 
 impl<'a> Contents<'a> {
     pub(super) fn new(engine: &'a Engine) -> Result<Self, Error> {
-        // The view comes first, because it keeps records from moving to the tables.
+        // Take the log's view before reading the tables, so that no record can move from the log to
+        // the tables in between.
         let log = engine.log.as_ref().map(Log::view);
         let transaction = engine.database.begin_read()?;
         let begins = tables::begins(&transaction)?.into_iter();
@@ -53,7 +54,8 @@ impl<'a> Contents<'a> {
         (first, self.after_head(first), 0)..=(last, u64::MAX, u32::MAX)
     }
 
-    /// Visits the process, number and bytes of each record. Those of one process are in order.
+    /// Calls `visit` with the process, number and bytes of each record. Each process's records are
+    /// visited in order.
     pub(super) fn visit(
         &self,
         processes: RangeInclusive<u16>,
@@ -110,7 +112,8 @@ impl<'a> Contents<'a> {
         let table = self.transaction.open_table(RECORDS)?;
         for entry in table.range(self.keys(process..=process))?.rev() {
             let (key, bytes) = entry?;
-            // The last piece of a long record may have the same bytes.
+            // Match only piece 0, because the last piece of a long record may happen to equal the
+            // placeholder.
             if let ((_, number, 0), record::RESERVED) = (key.value(), bytes.value()) {
                 return Ok(Some(number));
             }

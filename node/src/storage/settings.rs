@@ -30,8 +30,8 @@ impl Store {
         Ok(())
     }
 
-    /// Replaces the values that the store has kept for these settings. The operator has accepted
-    /// that data written under the old values may not meet the guarantees of the new ones.
+    /// Overwrites the stored values of these settings. Call this only with the operator's consent,
+    /// because data written under the old values may not meet the guarantees of the new ones.
     ///
     /// # Errors
     ///

@@ -1,7 +1,8 @@
 //! The free space on a node's disk, and the share of it that background writes may take.
 //!
-//! A snapshot or a checkpoint must leave the reserve free. It also frees space, because it replaces
-//! the log. It may therefore always take a third of the free space, even on a nearly full disk.
+//! The *reserve* is the amount of space that a node tries to keep free. A snapshot or a checkpoint
+//! normally must not use it. However, such a write replaces the log and so frees space. It may
+//! therefore always use a third of the free space, even on a nearly full disk.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -20,7 +21,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 const DEFAULT_RESERVE: u64 = 16 << 20;
 /// A disk is exhausted when its free bytes fall below both this limit and half of the reserve.
 const EXHAUSTED_MAX: u64 = 64 << 20;
-/// The most bytes that the log writes between two measurements.
+/// The free space is measured again once the log has written this many bytes, if not sooner.
 const UNSEEN_MAX: u64 = 1 << 20;
 
 /// Tracks whether a node's disk is nearly full. The default value watches no disk, and never
@@ -41,7 +42,7 @@ struct Reading {
     /// The bytes that the log has written since the latest measurement.
     unseen: AtomicU64,
     occupied: AtomicU64,
-    /// The free bytes for which a postponed write waits, or 0.
+    /// The free space that the postponed writes need, in bytes, or 0 if there are none.
     awaited: AtomicU64,
 }
 
@@ -84,8 +85,9 @@ impl DiskSpace {
         self.reading.is_exhausted.load(Ordering::Relaxed)
     }
 
-    /// Counts bytes written to the log, and measures again after many. A fast writer could
-    /// otherwise use up the reserve between two periodic measurements.
+    /// Counts the bytes written to the log, and measures the free space again once they exceed a
+    /// threshold. A fast writer could otherwise use up the reserve between two periodic
+    /// measurements.
     pub(crate) fn on_written(&self, bytes: usize) {
         let (reading, bytes) = (&self.reading, bytes as u64);
         let unseen = reading.unseen.fetch_add(bytes, Ordering::Relaxed) + bytes;
@@ -197,7 +199,8 @@ fn occupied(directory: &Path, name: &str) -> u64 {
     (file_system().occupied_bytes(&directory.join(name))).unwrap_or(0)
 }
 
-/// Rounds up, so that an operator who frees this much has freed enough.
+/// Formats a size in MiB. The size is rounded up, so that an operator who frees this much has freed
+/// enough.
 fn mebibytes(bytes: u64) -> String {
     format!("{} MiB", bytes.div_ceil(1 << 20).max(1))
 }

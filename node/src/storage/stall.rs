@@ -19,7 +19,7 @@ impl Stall {
         lock(&self.0).get_or_insert_with(now);
     }
 
-    /// `None` means that no write is pending.
+    /// Restarts the clock at `since`. `None` stops it, and means that no write is pending.
     pub(crate) fn set(&self, since: Option<Instant>) {
         *lock(&self.0) = since;
     }

@@ -38,7 +38,7 @@ pub(super) const OPENED_KEY: &str = "opened";
 /// The layout of the log file, in format 4.
 pub(super) const LOG_KEY: &str = "log";
 
-/// The key is the process, the record's number in its log, and the number of the piece.
+/// The pieces of all records, keyed by process, record number and piece number.
 pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
 /// The number of each process's first live record. Earlier records await deletion.
 pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
@@ -56,8 +56,9 @@ const PIECE_OF_ROOM: usize = (1 << 16) - (1 << 10);
 
 /// Commits a change of the identity table, and then an empty transaction.
 ///
-/// redb discards a damaged last commit as if it were torn. With a log file, this commit could stay
-/// the last one long after writes that depend on it have been acknowledged.
+/// redb silently discards a damaged last commit, as if a crash had torn it. With a log file, redb
+/// commits are rare, so the change could still be the last commit when acknowledged writes depend
+/// on it. The empty transaction ensures that the last commit is safe to lose.
 pub(super) fn commit_twice(
     database: &Database,
     change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
@@ -125,7 +126,8 @@ pub(super) fn get_bytes(database: &Database, key: &str) -> Result<Option<Vec<u8>
 
 /// Applies entries to the tables. Replaced records stay until they are deleted.
 pub(super) fn apply(transaction: &WriteTransaction, entries: &[Entry]) -> Result<(), Error> {
-    // Each table that is opened adds to the work of the commit.
+    // Open the other tables only when they are needed, because each open table makes the commit
+    // slower.
     let mut records = transaction.open_table(RECORDS)?;
     for entry in entries {
         match entry {

@@ -5,10 +5,10 @@
 //! is written, or when it is first read, which happens while redb verifies the whole file. This
 //! covers records, blobs and redb's own index, and leaves the stored format unchanged.
 //!
-//! A page that is first read is also written back. After a failed sync, Linux keeps the unwritten
-//! pages in its cache and marks them as clean, so only a new write gets them to the disk (Rebello
-//! et al.: *Can Applications Recover from fsync Failures?*, ATC 2020). A start cannot tell which
-//! pages are affected.
+//! Each page is also written back when it is first read. After a failed sync, Linux keeps the
+//! unwritten pages in its cache and marks them as clean, so only a new write gets them to the disk
+//! (Rebello et al.: *Can Applications Recover from fsync Failures?*, ATC 2020). A restarted node
+//! cannot tell which pages are affected, so it rewrites all that it reads.
 
 use std::hash::BuildHasher;
 use std::io;
@@ -32,7 +32,7 @@ const UNKNOWN: u64 = 0;
 #[derive(Debug)]
 pub(super) struct VerifiedDisk {
     disk: Box<dyn Disk>,
-    /// Indexed by page number: 2 MiB of memory for each GiB of the file.
+    /// The checksums, indexed by page number. They take 2 MiB of memory for each GiB of the file.
     checksums: Mutex<Vec<u64>>,
     integrity: Integrity,
     access: Access,
@@ -53,7 +53,8 @@ impl VerifiedDisk {
         (verified, integrity)
     }
 
-    /// Compares the pages of a read with their checksums. Returns whether any of them had none.
+    /// Verifies the pages of a read against their checksums. Returns whether any page had no
+    /// checksum yet, which means that this is its first read.
     fn verify(&self, offset: u64, bytes: &[u8]) -> io::Result<bool> {
         let mut checksums = self.checksums(offset + bytes.len() as u64);
         let mut is_first_read = false;
@@ -77,7 +78,7 @@ impl VerifiedDisk {
         }
     }
 
-    /// Locks the table, and extends it to cover this many bytes.
+    /// Locks the list of checksums, and extends it to cover the first `bytes` bytes of the file.
     fn checksums(&self, bytes: u64) -> MutexGuard<'_, Vec<u64>> {
         let checksums = self.checksums.lock();
         let mut checksums = checksums.unwrap_or_else(PoisonError::into_inner);
@@ -111,7 +112,8 @@ impl Disk for VerifiedDisk {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        // No new commit may reach the disk before the pages on which it builds.
+        // Sync the rewritten pages first, so that no new commit reaches the disk before the pages
+        // on which it depends.
         if self.written_back.load(Ordering::Relaxed) > 0 {
             self.sync_data()?;
         }

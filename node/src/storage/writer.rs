@@ -15,7 +15,8 @@ type Done = Box<dyn FnOnce(Result<(), Arc<Error>>) + Send>;
 /// A thread that writes batches to a store, with one sync for all queued batches.
 #[derive(Debug)]
 pub struct Writer {
-    /// Dropped before the worker, which then ends.
+    /// This field is declared before `worker`, so that it is dropped first. The worker stops only
+    /// once the queue is closed.
     queue: SyncSender<(Batch, Done)>,
     worker: Worker<Committer, (Batch, Done)>,
 }

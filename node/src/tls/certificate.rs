@@ -1,5 +1,5 @@
-//! The fields of a certificate that Quorate reads. Errors continue a sentence whose subject is the
-//! certificate.
+//! Reads the fields of a certificate that Quorate needs. Error strings complete the sentence "The
+//! certificate …".
 
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -51,8 +51,9 @@ pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
     Ok(bytes.map(|byte| format!("{byte:02x}")).collect())
 }
 
-/// The earliest `notAfter` of the leaf, and of the intermediates that had not expired when the
-/// chain was verified. The path to an authority cannot have used the other intermediates.
+/// The expiry of a chain: the earliest `notAfter` of the leaf and the intermediates. Intermediates
+/// that had already expired at `verified_at` are ignored, because the verification cannot have used
+/// them.
 pub(super) fn expiry(chain: &[CertificateDer], verified_at: SystemTime) -> Option<SystemTime> {
     let mut times = chain
         .iter()
@@ -62,7 +63,8 @@ pub(super) fn expiry(chain: &[CertificateDer], verified_at: SystemTime) -> Optio
     intermediates.chain(leaf).min()
 }
 
-/// A certificate is still valid during the second that its `notAfter` names.
+/// The first instant at which a certificate has expired. `notAfter` is inclusive, so this is one
+/// second later.
 pub(super) fn invalid_from(not_after: SystemTime) -> SystemTime {
     not_after + Duration::from_secs(1)
 }
@@ -77,7 +79,8 @@ fn field(sequence: &[u8], index: usize) -> ASN1Result<Vec<u8>> {
     Ok(fields(sequence)?.into_iter().nth(index).unwrap_or_default())
 }
 
-/// The DNS names and IP addresses (RFC 5280, section 4.2.1.6). webpki exposes no IP addresses.
+/// The DNS names and IP addresses among the subject alternative names (RFC 5280, section 4.2.1.6).
+/// They are parsed here, because webpki does not expose IP addresses.
 pub(super) fn hosts(certificate: &[u8]) -> ASN1Result<Vec<String>> {
     let mut hosts = Vec::new();
     for name in alternative_names(certificate)? {

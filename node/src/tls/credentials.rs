@@ -33,7 +33,8 @@ pub(super) struct Credentials {
 }
 
 impl Credentials {
-    /// Also verifies the certificate, if it is for a `node`.
+    /// Loads the credentials from their files. If `node` is given, also verifies that the
+    /// certificate is valid for that node.
     pub(super) fn load(
         files: &Files,
         cluster: &str,

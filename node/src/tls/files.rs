@@ -68,7 +68,7 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     match File::open(file)?.take(BYTES_MAX).read_to_end(&mut bytes)? as u64 {
         BYTES_MAX => Err(ErrorKind::FileTooLarge.into()),
-        // Some editors begin a file with a byte order mark.
+        // Strip the byte order mark that some editors add.
         _ => Ok(bytes
             .strip_prefix(b"\xEF\xBB\xBF")
             .unwrap_or(&bytes)
@@ -76,7 +76,7 @@ pub(super) fn read(file: &Path) -> io::Result<Vec<u8>> {
     }
 }
 
-/// The result is never empty.
+/// Reads the certificates in a PEM file. Fails if there are none.
 pub(super) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
     let bytes = read(file).map_err(|error| Error::new(file, error))?;
     // Discard the parser's errors, because they quote the file, which may also hold a key.
@@ -87,7 +87,7 @@ pub(super) fn read_certificates(file: &Path) -> Result<Vec<CertificateDer<'stati
 
 pub(super) fn read_key(file: &Path) -> Result<PrivateKeyDer<'static>, Error> {
     let metadata = fs::metadata(file).map_err(|error| Error::new(file, error))?;
-    // Service managers pass a secret as a file that root owns and the service's group may read.
+    // Allow group read access if root owns the key, because service managers pass secrets that way.
     let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
     if metadata.mode() & forbidden != 0 {
         let why = "other users have access to this private key: run `chmod 600` on it";

@@ -18,13 +18,15 @@ use crate::environment::{sleep, timeout};
 use crate::locks::lock;
 use crate::network_error::Error;
 
-/// rustls reads 4 KiB at a time, so a buffer for one whole record saves system calls.
+/// The size of the socket's read buffer. rustls reads 4 KiB at a time, so buffering a whole TLS
+/// record saves system calls.
 const BUFFER_BYTES: usize = 17 << 10;
 /// The longest time for which a refused connection stays open.
 const LINGER: Duration = Duration::from_secs(1);
-/// The longest time between two verifications of an open connection. The clock may have jumped.
+/// The longest time between two verifications of an open connection's certificate. A single timer
+/// for its expiry would miss a jump of the system clock.
 const RECHECK: Duration = Duration::from_secs(3600);
-/// The subjects of messages about the other side's certificate.
+/// The phrases by which error messages refer to the other side's certificate.
 const OF_NODE: &str = "the node's certificate";
 const PRESENTED: &str = "the presented certificate";
 
@@ -63,8 +65,9 @@ impl Tls {
         Ok((stream, other))
     }
 
-    /// The handshake of the listening side, which has already read the bytes `first`. If only the
-    /// name is wrong or the key is revoked, the caller gets the stream to explain its refusal.
+    /// Performs the listening side's handshake. `first` has the bytes that were already read from
+    /// the stream. If the certificate is valid but has the wrong name or a revoked key, the stream
+    /// is returned with the error, so that the node can send the reason for its refusal.
     pub(crate) async fn accept_after(
         &self,
         mut first: &[u8],
@@ -74,7 +77,7 @@ impl Tls {
         let socket = BufReader::with_capacity(BUFFER_BYTES, stream);
         let acceptor = TlsAcceptor::from(Arc::clone(&credentials.server));
         let handshake = acceptor.accept_with(socket, |session| {
-            // An empty read would mean the end of the stream.
+            // Skip an empty slice, because rustls would treat it as the end of the stream.
             if !first.is_empty() {
                 let read = session.read_tls(&mut first);
                 read.expect("a new session has space for a few bytes");
@@ -127,7 +130,8 @@ impl Tls {
 }
 
 impl Authenticated {
-    /// Waits until the certificate expires, is revoked, or loses its authority in a reload.
+    /// Waits until the certificate expires or is revoked, or a reload removes its authority from
+    /// the trusted ones.
     pub(crate) async fn until_invalid(&self) -> Error {
         let mut reloads = self.tls.0.credentials.subscribe();
         let mut expiry = certificate::expiry(&self.chain, self.verified_at);
@@ -135,7 +139,8 @@ impl Authenticated {
         loop {
             let current = Arc::clone(&reloads.borrow_and_update());
             let mut verified = Ok(());
-            // Verifying the signatures of all connections would delay the node at every reload.
+            // Verify the chain only if a check is due or the authorities have changed. Verifying
+            // the signatures of all connections at every reload would stall the node.
             if is_due || current.authorities.roots != self.verified_by.authorities.roots {
                 expiry = certificate::expiry(&self.chain, SystemTime::now());
                 verified = current.verify(&self.chain);
@@ -167,7 +172,7 @@ pub(crate) async fn linger(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
         stream.shutdown().await?;
         copy(&mut stream.take(1 << 16), &mut sink()).await
     };
-    // The connection ends in any case.
+    // Ignore errors and timeouts, because the connection is closed anyway.
     let _ = timeout(LINGER, drain).await;
 }
 

@@ -17,7 +17,9 @@ const ID_PREFIX: &str = "# list ";
 pub(super) struct Revoked {
     /// The SHA-256 hashes of the keys, in lower-case hexadecimal.
     pub(super) keys: BTreeSet<String>,
-    /// The random id with which [`revoke`] starts a list. It distinguishes a new list from an edit.
+    /// A random id that [`revoke`] writes when it creates the list. If keys disappear from the
+    /// list, the id shows whether an operator removed them, or the list was lost and created again.
+    /// In the second case, they stay revoked.
     pub(super) id: Option<u128>,
 }
 
@@ -39,7 +41,7 @@ fn parse_id(line: &str) -> Option<u128> {
         .filter(|_| digits.len() == 32)
 }
 
-/// `None` if the list is missing.
+/// Reads a revocation list. Returns `None` if the file is missing.
 pub(super) fn read(list: &Path) -> Result<Option<Revoked>, Error> {
     let bytes = match files::read(list) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -70,8 +72,9 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
 }
 
 /// Adds the key of the certificate in a file to a revocation list. This revokes every certificate
-/// for that key, from any authority, at each node that [reloads](super::Tls::reload) the list.
-/// A missing list is created, and does not readmit the keys that a node has from an earlier one.
+/// for that key, from any authority, at each node that [reloads](super::Tls::reload) the list. If
+/// the list is missing, a new one is created. Keys that a node remembers from an earlier list then
+/// stay revoked.
 ///
 /// # Errors
 ///
@@ -91,7 +94,8 @@ pub fn revoke(certificate: &Path, list: &Path) -> Result<(), Error> {
         let name = certificate.file_name().unwrap_or_default();
         line = format!("{} # {name:?}\n", key_hash(certificate)?);
     }
-    // A list that already has the key is written too, because it may not be durable.
+    // Rewrite the list even if it already has the key, because the earlier write may not be
+    // durable.
     append(list, &line).map_err(|error| Error::new(list, error))
 }
 
@@ -107,7 +111,7 @@ fn append(list: &Path, line: &str) -> io::Result<()> {
         }
         bytes => bytes?,
     };
-    // Otherwise the hash could continue a comment.
+    // End the last line first, so that the new hash does not become part of a comment.
     if bytes.last().is_some_and(|last| *last != b'\n') {
         bytes.push(b'\n');
     }

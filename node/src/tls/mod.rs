@@ -59,12 +59,12 @@ pub struct Tls(Arc<Shared>);
 struct Shared {
     files: Files,
     cluster: String,
-    /// `None` for a client.
+    /// The node's id, or `None` for a client.
     node: Option<ProcessId>,
     mode: Mode,
     credentials: watch::Sender<Arc<Credentials>>,
     dialled: Mutex<BTreeMap<ProcessId, SystemTime>>,
-    /// Whether reloads update the copy of the revocation list. The lock also serialises them.
+    /// Whether a reload updates the copy of the revocation list. This lock also serialises reloads.
     keeps_revoked: Mutex<bool>,
 }
 
@@ -115,8 +115,9 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// As when the files were first loaded, or if a list with revoked keys has disappeared and
-    /// there is no [`Files::last_revoked`]. The previous contents then stay in use.
+    /// For the same reasons as the first load. It is also an error if a list with revoked keys has
+    /// disappeared and there is no [`Files::last_revoked`]. After an error, the previous
+    /// credentials stay in use.
     pub fn reload(&self) -> Result<(), Error> {
         let Shared {
             files,
@@ -129,7 +130,7 @@ impl Tls {
         let revoked = revocation::reload(files, &previous.revoked)?;
         let current = Arc::new(Credentials::load(files, cluster, *node, revoked)?);
         revocation::warn_of_readmitted(files, &previous.revoked, &current.revoked);
-        // A full disk must not prevent a revocation.
+        // Only log a failure to write the copy, because a full disk must not prevent a revocation.
         if *keeps_revoked && let Err(error) = revocation::keep(files, &current.revoked) {
             tracing::error!(
                 %error,

@@ -52,7 +52,8 @@ pub enum Principal {
     Node(ProcessId),
     /// `quorate://CLUSTER/client/NAME/ROLE`
     Client {
-        /// All certificates with one name share its limits on connections and sessions.
+        /// The client's name. Certificates with the same name share the limits on connections and
+        /// sessions.
         name: String,
         /// The requests that the client may make.
         role: ClientRole,
@@ -83,8 +84,8 @@ impl Principal {
         }
     }
 
-    /// The one principal of `cluster` that a certificate's URIs name. An error continues a sentence
-    /// whose subject is the certificate.
+    /// Finds the principal of `cluster` among a certificate's URIs. There must be exactly one. An
+    /// error completes the sentence "The certificate …".
     pub(super) fn among(uris: &[&str], cluster: &str) -> Result<Self, String> {
         let prefix = prefix(cluster);
         let mut paths = uris.iter().filter_map(|uri| uri.strip_prefix(&prefix));
@@ -120,7 +121,7 @@ impl Display for Principal {
     }
 }
 
-/// RFC 3986, section 2.3.
+/// Whether a byte is an unreserved URI character (RFC 3986, section 2.3).
 fn is_unreserved(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"-._~".contains(&byte)
 }

@@ -1,5 +1,6 @@
-//! The copy of the revocation list in a node's data directory. It keeps keys revoked if the list
-//! disappears, for example when a volume is not mounted, and if a new list then takes its place.
+//! The copy of the revocation list in a node's data directory. The copy keeps keys revoked if the
+//! list disappears, for example because a volume is not mounted. They stay revoked even if a new
+//! list is then created in its place.
 
 use super::list::{self, Revoked};
 use super::{Error, Files};
@@ -15,7 +16,7 @@ pub(super) fn load(files: &Files) -> Result<Revoked, Error> {
     };
     let kept = list::read(copy).map(Option::unwrap_or_default);
     if let Some(listed) = listed {
-        // The list replaces a damaged copy.
+        // Ignore a damaged copy, because the list itself is available.
         let kept = kept.unwrap_or_default();
         let current = with_list(files, &kept, listed);
         warn_of_readmitted(files, &kept, &current);
@@ -34,8 +35,9 @@ pub(super) fn reload(files: &Files, previous: &Revoked) -> Result<Revoked, Error
     }
 }
 
-/// An edited list replaces the previous keys. A list with a different id only adds to them, because
-/// it was created without knowledge of them.
+/// Returns the revoked keys after reading the list `listed`. If the list has the same id as before,
+/// or none, it counts as edited and replaces the previous keys. A list with a different id was
+/// created from scratch, so its keys are added to the previous ones.
 fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
     let keys = previous.keys.difference(&listed.keys).count();
     if keys == 0 || listed.id.is_none() || listed.id == previous.id {
@@ -47,7 +49,8 @@ fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
         "the list was started again, and lacks keys that stay revoked: append a node's \
          last-revoked.txt to it, or delete its line \"# list\" to readmit them"
     );
-    // Without an id, the result stays distinct from this list and from the lost one.
+    // Give the merged result no id, so that a later reload does not mistake the new list or the
+    // lost one for an edit of it.
     let keys = &previous.keys | &listed.keys;
     Revoked { keys, id: None }
 }

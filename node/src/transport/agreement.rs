@@ -8,11 +8,12 @@ use crate::storage::FixedSettings;
 
 type Conflict = fn([(ProcessId, &FixedSettings); 2]) -> Option<String>;
 
-/// The settings that a node compares with those of each peer. A peer that does not send its own is
+/// The settings that a node compares with those of each peer. A peer that sends no settings is
 /// accepted.
 ///
-/// Use it only for a protocol whose messages are an enum with fewer than 113 variants, so that no
-/// message begins like the frame with the settings.
+/// Use this only for a protocol whose messages are an enum with fewer than 113 variants. The
+/// settings frame begins with the byte 113 (`q`), so a message with that variant number could be
+/// mistaken for it.
 #[derive(Clone, Debug)]
 pub struct Agreement {
     me: ProcessId,
@@ -21,8 +22,9 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// `conflict` receives the ids and settings of this node and of a peer. If they are unsafe
-    /// together, it returns the reason, and the peer is refused. Other differences are only logged.
+    /// Creates the settings check for the node `me`. `conflict` receives the ids and settings of
+    /// this node and of a peer. If they are unsafe together, it returns the reason, and the peer is
+    /// refused. Other differences are only logged.
     pub fn new(me: ProcessId, settings: FixedSettings, conflict: Conflict) -> Self {
         Self {
             me,
@@ -54,8 +56,8 @@ impl Agreement {
         }
     }
 
-    /// Compares settings as the listening side. Returns the frame of the first message if the peer
-    /// sends one in their place.
+    /// Compares settings as the listening side. If the peer sends an ordinary message instead of
+    /// its settings, returns that message's frame.
     pub(super) async fn respond(
         &self,
         peer: ProcessId,

@@ -30,7 +30,7 @@ use thiserror::Error;
 /// A request, with a number that matches it to its response.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Request<Q> {
-    /// Unique within the connection.
+    /// The request's number, which is unique within the connection.
     pub number: u64,
     /// The operation that the client requests.
     pub query: Q,
@@ -249,13 +249,14 @@ type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
 pub(crate) struct Calling<A> {
     /// Whether the node keeps a [`Roster`](super::Roster).
     pub(crate) has_rosters: bool,
-    /// The disks in the node's hello.
+    /// The store incarnations that the node reported in its hello.
     disks: Disks,
     outbox: Arc<Outbox>,
     numbers: AtomicU64,
     /// The pending requests by number; `None` once the connection has ended.
     waiting: Arc<Mutex<Option<PendingCalls<A>>>>,
-    /// When more of a long response last arrived. The other responses wait behind it.
+    /// The last time at which part of a long response arrived. This extends the timeouts of all
+    /// pending requests, because their responses are queued behind that one.
     progress: Arc<Mutex<Option<Instant>>>,
     /// The size of the latest long request, in bytes, and the time until its response.
     measured: Mutex<Option<(usize, Duration)>>,
@@ -412,7 +413,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         Ok(calling)
     }
 
-    /// The attempt that is under way, or a new one.
+    /// Joins the pending attempt to connect to a node, or starts a new one.
     fn shared_dial(&self, node: ProcessId) -> Shared<Dial<A>> {
         let mut dialling = lock(&self.dialling);
         let latest = dialling.get(&node).and_then(WeakShared::upgrade);
@@ -502,7 +503,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         let _entry = Awaited(self, number);
         let put = (self.outbox).put_with(&Request { number, query }, Urgency::Now, None);
         let bytes = put.map_err(|error| NoAnswer::NotConnected(error.into()))?;
-        // Half of the time is left for other nodes, in case this one is frozen.
+        // Extend the timeout by the transmission time, but leave half of the remaining time for
+        // other nodes, in case this one is unresponsive.
         let (sent, spare) = (
             now(),
             wait.deadline.saturating_duration_since(wait.until) / 2,
@@ -582,7 +584,7 @@ async fn hand_out<A: DeserializeOwned>(
             .as_mut()
             .and_then(|waiting| waiting.remove(&response.number));
         if let Some(sender) = sender {
-            // The request may have timed out.
+            // Ignore a closed channel, which means that the request has timed out or was cancelled.
             let _ = sender.send(response.answer);
         }
     }

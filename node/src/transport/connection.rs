@@ -92,7 +92,8 @@ impl Connection {
     ///
     /// # Errors
     ///
-    /// Also [`Error::Denied`], if either side refuses the other's credentials.
+    /// As for [`Connection::dial`], or [`Error::Denied`] if either side refuses the other's
+    /// credentials.
     pub async fn dial_with_tls(
         address: &Address,
         hello: &Hello,
@@ -120,14 +121,15 @@ impl Connection {
                 hello.check(&found)?;
                 Ok(Self::new(found, (receiver, sender), settings))
             };
-            // In TLS 1.3, the refusal of a caller's certificate arrives after the caller's
-            // handshake.
+            // Translate TLS errors here too. In TLS 1.3, the dialling side learns that its
+            // certificate was refused only after it has finished its part of the handshake.
             within(settings.hello_timeout, dial).await.map_err(explain)
         })
     }
 
-    /// Responds to the hello of the dialling side, unless `check` refuses it. `check` must
-    /// [compare](Hello::check) the hellos, and returns the answer.
+    /// Exchanges hellos as the listening side. `check` must [compare](Hello::check) the hellos. It
+    /// returns this side's hello, or an error that is sent as the reason for refusing the
+    /// connection.
     pub(super) async fn answer(
         stream: Stream,
         settings: &TransportSettings,
@@ -324,7 +326,8 @@ impl Receiver {
     pub(super) async fn has_ended(&mut self) -> Result<bool, Error> {
         match self.stream.fill_buf().await {
             Ok(bytes) => Ok(bytes.is_empty()),
-            // Frames have lengths, so TLS's closing alert is not needed to detect truncation.
+            // Treat a missing TLS `close_notify` alert as a normal end. Frames have lengths, so a
+            // truncated frame is detected without it.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(true),
             Err(error) => Err(error.into()),
         }

@@ -31,8 +31,8 @@ pub(super) enum Control {
     Offer(u16),
     /// Requests an echo of this number.
     Mark(u64),
-    /// The sender has read all frames before this mark. An echo follows the sender's earlier
-    /// messages.
+    /// Confirms that the sender has read all frames before the mark with this number. The echo is
+    /// queued behind the sender's earlier messages.
     Echo(u64),
     /// The state of the sender's disk.
     Disk(Report),

@@ -23,7 +23,8 @@ pub struct Inboxes<Message, Request> {
     pub requests: mpsc::Sender<(ReplyTo, Request)>,
 }
 
-/// Waits for room in an inbox. The result is false if the inbox is closed.
+/// A future that delivers an item once its inbox has space. It yields `false` if the inbox is
+/// closed.
 pub(super) type Delivery<'a> = Either<Ready<bool>, BoxFuture<'a, bool>>;
 
 /// [`Inboxes`] that decode frames. Each method fails if its frame is malformed.
@@ -75,7 +76,7 @@ where
     }
 }
 
-/// Allocates only if the inbox is full.
+/// Sends an item to an inbox. A future is allocated only if the inbox is full.
 fn deliver<T: Send>(inbox: &mpsc::Sender<T>, item: T) -> Delivery<'_> {
     match inbox.try_send(item) {
         Err(TrySendError::Full(item)) => {

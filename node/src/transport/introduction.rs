@@ -188,7 +188,8 @@ async fn answer_all(
         Speaker::Node(node) | Speaker::NewNode(node) if !peers.contains_key(&node) => {
             Err(Error::Stranger { node })
         }
-        // A running peer keeps redialling until this node runs too.
+        // Refusing a running peer is harmless, because it keeps redialling until this node runs
+        // too.
         Speaker::Node(_) | Speaker::Client | Speaker::Operator => {
             Err(match lock(not_met).first_key_value() {
                 Some((peer, why)) => Error::NotMet {

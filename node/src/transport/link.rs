@@ -73,9 +73,9 @@ impl Link {
         }
     }
 
-    /// Connects, and also returns whether the peer has accepted the wire extensions. An older
-    /// release closes the connection on an unknown frame, but a restarting peer looks the same. The
-    /// peer therefore counts as older only after a second attempt.
+    /// Connects to the peer, and also returns whether it has accepted the wire extensions. An older
+    /// release closes the connection on an unknown frame, but so does a peer that happens to
+    /// restart. The peer therefore counts as older only if a second attempt ends in the same way.
     async fn negotiate(
         &self,
         address: &Address,
@@ -112,7 +112,7 @@ impl Link {
         }
     }
 
-    /// Records the open connection, and keeps the peer informed of this node's disk.
+    /// Marks the peer as connected, and keeps sending it this node's reports on disk space.
     async fn share_disks(&self, has_additions: bool) -> Infallible {
         if let Some(neighbours) = &self.checks.features.neighbours {
             neighbours.on_connection(self.peer, true);

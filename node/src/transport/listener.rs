@@ -39,9 +39,10 @@ pub(super) const OF_PEER_MAX: Tunable = Tunable::new("connections of a peer", 2,
 /// The most operator connections. A further one evicts the oldest connection of the identity that
 /// holds the most.
 pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators", 1, 16);
-/// The most TLS handshakes that begin before established connections are served again.
+/// The number of TLS handshakes that the listener starts before it yields to established
+/// connections.
 const HANDSHAKE_BATCH: Tunable = Tunable::new("handshakes in a batch", 1, 4);
-/// The number of identities that it takes to fill all slots for clients.
+/// One TLS identity may hold at most `1 / SHARES` of the connection slots for clients, rounded up.
 const SHARES: usize = 4;
 
 /// Binds a listener. The address must be [local](Address::is_local), unless `allows_remote` is set.
@@ -117,11 +118,11 @@ type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 /// The peers that a node accepts, and the channels for their messages and for clients' requests.
 pub(super) struct Reception {
     pub(super) hello: Hello,
-    /// The connections from each peer. They use no client slots.
+    /// The connections from each peer. They use no client slots. If the members can change, the map
+    /// has an entry for every possible peer id.
     pub(super) peers: BTreeMap<ProcessId, Mutex<Slots<()>>>,
     /// The outbox for each peer.
     pub(super) outboxes: BTreeMap<ProcessId, Arc<Outbox>>,
-    /// If the members can change, `peers` has every possible id.
     pub(super) checks: Checks,
     /// The connections from operators. They use no client slots.
     pub(super) operators: Mutex<Slots<Option<String>>>,
@@ -131,7 +132,7 @@ pub(super) struct Reception {
     pub(super) clients: Arc<Semaphore>,
     /// The memory budget for clients' long requests and responses.
     pub(super) room: Room,
-    /// The bytes of long requests that the inbox can still take.
+    /// The inbox's remaining capacity for long requests, in bytes.
     pub(super) inbox_bytes: Arc<Semaphore>,
     pub(super) counters: Arc<Counters>,
     pub(super) settings: TransportSettings,
@@ -274,7 +275,8 @@ impl Reception {
             mut sender,
         } = match Connection::answer(stream, &self.settings, tls, check).await {
             Ok(connection) => connection,
-            // A TCP probe connects, and closes or resets the connection without a hello.
+            // Do not count this as a refusal: TCP health checks close or reset the connection
+            // without sending a hello.
             Err(Error::Closed) => return self.end(from, Ok(())),
             Err(Error::Network(error)) if error.kind() == ErrorKind::ConnectionReset => {
                 return self.end(from, Ok(()));
@@ -318,7 +320,8 @@ impl Reception {
         }
     }
 
-    /// Compares hellos, and notes if a running peer names another disk for this node.
+    /// Compares hellos. If a running peer knows a different store for this node, also records that
+    /// contradiction, which may stop the node.
     fn check_hello(&self, found: &Hello) -> Result<(), Error> {
         self.hello.check(found).inspect_err(|error| {
             if let (Some(peers), Speaker::Node(peer)) = (&self.checks.members, found.speaker)
@@ -374,7 +377,8 @@ impl Reception {
         tokio::select! {
             biased;
             error = rarely(peers.until_unsupported(peer, program)) => Err(error),
-            // The peer dials again, and learns of the removal or the new address.
+            // Just close the connection. The peer learns of the removal or the new address when it
+            // reconnects.
             () = rarely(peers.until_ended(&route)) => Ok(()),
             ended = receive => ended,
         }
@@ -458,7 +462,8 @@ impl Reception {
         mut receiver: Receiver,
     ) -> Result<(), Error> {
         let (idle_max, stall_timeout) = (self.settings.idle_max, self.settings.stall_timeout);
-        // One timer serves many requests. It may expire early, and is then set again.
+        // Reuse one idle timer instead of resetting it for each request. If it fires too early, it
+        // is set again for the remaining time.
         let mut idle = pin!(sleep(idle_max));
         loop {
             let (since, mut request) = (now(), pin!(receiver.request(outbox, stall_timeout)));

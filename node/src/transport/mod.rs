@@ -207,13 +207,14 @@ pub struct Counters {
 /// What a node checks about the other side of a connection, beyond its hello.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Checks {
-    /// `None` if the members are fixed.
+    /// The node's view of the members, or `None` if they are fixed.
     pub(crate) members: Option<Peers>,
     pub(crate) tls: Option<Tls>,
-    /// Applies only if the members are fixed.
+    /// The settings to compare with each peer. They are used only if the members are fixed.
     pub(crate) agreement: Option<Agreement>,
     pub(crate) features: Features,
-    /// A node reports a hung disk by refusing operator connections with that reason.
+    /// Detects a hung disk. The node then refuses operator connections, and gives the hung disk as
+    /// the reason.
     pub(crate) stall: Stall,
 }
 
@@ -339,7 +340,8 @@ impl Transport {
         self.outboxes.get(&to).is_some_and(|it| it.has_additions())
     }
 
-    /// `position` is the message's [`Wire::position`].
+    /// Like [`Transport::send`], but `urgency` can defer the message. `position` is the message's
+    /// [`Wire::position`], by which retransmissions are recognised.
     pub(crate) fn send_with(
         &self,
         to: ProcessId,
@@ -357,7 +359,7 @@ impl Transport {
     fn count_message(&self, to: ProcessId, put: Result<(), Error>) {
         match put {
             Ok(()) => return count(&self.counters.sent),
-            // The link reports this.
+            // Do not log this, because the link already logs that the peer is disconnected.
             Err(Error::Closed) => {}
             Err(error) => tracing::debug!(peer = to.0, %error, "message dropped"),
         }
@@ -376,7 +378,8 @@ impl Transport {
             return;
         };
         let (settings, clients) = (&reception.settings, reception.room.add_levels(levels));
-        // A peer that has forwarded a request stays connected as a client.
+        // Allow one client connection for each peer, because a peer that has forwarded a request
+        // stays connected as a client.
         let peers = self.outboxes.values().filter(|it| it.is_open()).count();
         levels.at_most("connections of clients", clients, peers as u64);
         let slots = settings.connections_max.min(Semaphore::MAX_PERMITS);

@@ -42,7 +42,7 @@ impl Neighbours {
         set(&mut lock(&self.reports).connected, peer, is_open);
     }
 
-    /// `None` forgets the peer's report.
+    /// Records a peer's report, or forgets its previous one if `report` is `None`.
     pub(super) fn on_report(&self, peer: ProcessId, report: Option<Report>) {
         let reports = &mut *lock(&self.reports);
         set(&mut reports.low, peer, report.is_some_and(|it| it.is_low));

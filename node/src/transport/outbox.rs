@@ -40,11 +40,11 @@ struct Queue {
     is_open: bool,
     /// Whether any of the frames must be sent now.
     is_due: bool,
-    /// Whether the other side has accepted control frames and added messages.
+    /// Whether the other side has accepted the wire extensions.
     has_additions: bool,
-    /// `None` if retransmissions are not filtered.
+    /// The filter for retransmissions, or `None` if they are not filtered.
     repeats: Option<Box<Repeats>>,
-    /// Whether the frames include a mark.
+    /// Whether the queued frames already include a [`Control::Mark`].
     is_marked: bool,
 }
 
@@ -59,7 +59,8 @@ impl Queue {
         let hash = || Identity::Hash(XxHash3_64::oneshot(frame));
         if !repeats.admit(position.map_or_else(hash, Identity::Position), frame.len()) {
             self.frames.truncate(begin);
-            // Each write has a mark of its own, because an echo may be lost.
+            // One mark is enough for all queued frames. The next write to the socket may carry a
+            // new mark, because the echo of this one may be lost.
             if !std::mem::replace(&mut self.is_marked, true) {
                 Control::Mark(repeats.next_mark()).put(&mut self.frames);
             }
@@ -71,7 +72,7 @@ impl Queue {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Urgency {
     Now,
-    /// Together with the next frame, or at the next [`Outbox::flush`].
+    /// The frame is sent with the next urgent frame, or at the next [`Outbox::flush`].
     Later,
 }
 
@@ -186,7 +187,9 @@ impl Outbox {
         self.put_with(message, Urgency::Now, None).map(drop)
     }
 
-    /// Returns the size of the frame, in bytes.
+    /// Queues a message like [`Outbox::put`], and returns the size of its frame in bytes. `urgency`
+    /// can defer the message. If `position` is given, retransmissions are recognised by it instead
+    /// of by the frame's hash.
     pub(super) fn put_with(
         &self,
         message: &impl Serialize,
@@ -197,7 +200,8 @@ impl Outbox {
         self.append(&encode, urgency, position)
     }
 
-    /// Sends a control frame. A full outbox drops only echoes, which the peer requests again.
+    /// Queues a control frame, even if the outbox is full. Only echoes are dropped in that case,
+    /// because the peer requests them again.
     pub(super) fn put_control(&self, control: Control) {
         let mut waiting = self.lock();
         let is_full = waiting.frames.len() >= self.bytes_max;
@@ -245,7 +249,7 @@ impl Outbox {
         put
     }
 
-    /// Sends the frames that were put in for [later](Urgency::Later).
+    /// Sends the [deferred](Urgency::Later) frames now.
     pub(super) fn flush(&self) {
         if !std::mem::replace(&mut self.lock().is_due, true) {
             self.changed.notify_one();

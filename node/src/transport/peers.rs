@@ -41,7 +41,7 @@ pub struct Peers {
     pub(crate) allows_remote: bool,
     /// The address of the listener, if the listener is to follow the roster.
     pub(crate) listens_at: Option<Address>,
-    /// The version of the roster with that address. The listener ignores older ones.
+    /// The version of the roster that assigned `listens_at`. The listener ignores older rosters.
     listens_since: u64,
     /// The end of a new node's [probation](Self::with_probation).
     probation: Option<Instant>,
@@ -73,7 +73,8 @@ impl Drop for Registration<'_> {
 }
 
 impl Peers {
-    /// The peers of the node `me`, which runs on `disk`. Only loopback addresses are dialled.
+    /// Creates the view of the node `me`, whose store has the incarnation `disk`. By default, only
+    /// loopback addresses are dialled.
     pub fn new(me: ProcessId, disk: Incarnation, roster: Roster) -> Self {
         Self::relocating(me, disk, roster, None)
     }
@@ -125,7 +126,8 @@ impl Peers {
         }
     }
 
-    /// Treats the node as new for this long: it stops if a peer names another disk for it.
+    /// Puts a new node on *probation* for this long. During that time, the node stops if a peer
+    /// knows a different store for it.
     pub(crate) fn with_probation(self, duration: Duration) -> Self {
         let probation = Some(now() + duration);
         Self { probation, ..self }
@@ -141,7 +143,8 @@ impl Peers {
         Arc::clone(self.shared.peering.borrow().roster())
     }
 
-    /// A copy of the node's view, if the caller has a request or a relocation is pending.
+    /// Returns a copy of the [`Peering`] only if the coordinator has work: a membership request or
+    /// a pending relocation.
     pub(crate) fn peering_if(&self, has_request: bool) -> Option<Peering> {
         let peering = self.shared.peering.borrow();
         (has_request || peering.relocation().is_some()).then(|| peering.clone())
@@ -221,14 +224,15 @@ impl Peers {
         connections.map(|(route, _)| route.clone()).collect()
     }
 
-    /// This node, and the peers that are connected in both directions and support changes.
+    /// This node, and the peers that are connected in both directions and support membership
+    /// changes.
     pub(crate) fn up(&self) -> ProcessSet {
         let outbound = self.routes(Direction::Outbound(Program::Current));
         let inbound = self.routes(Direction::Inbound);
         (self.shared.peering.borrow()).up(&roster_rules(), &outbound, &inbound)
     }
 
-    /// The connected peers that do not support changes.
+    /// The connected peers that do not support membership changes.
     pub(crate) fn outdated(&self) -> ProcessSet {
         let routes = self.routes(Direction::Outbound(Program::Outdated));
         routes.iter().map(|route| route.peer).collect()
@@ -246,7 +250,8 @@ impl Peers {
         self.shared.peering.borrow().keeps(&roster_rules(), route)
     }
 
-    /// Learns from a peer's greeting, if it has sent one, and checks that the peer is a member.
+    /// Adopts the roster in a peer's greeting if it is newer, and checks that the peer is a member.
+    /// Older releases send no greeting.
     pub(super) fn admit(
         &self,
         node: ProcessId,
@@ -267,10 +272,11 @@ impl Peers {
         }
     }
 
-    /// A running peer has named another disk for this node.
+    /// Called when a running peer knows a different store for this node. The roster rules decide
+    /// whether this node must stop.
     pub(super) fn on_contradiction(&self, peer: ProcessId) {
         if roster_rules().yields(&self.roster(), !self.probation_left().is_zero()) {
-            // The first such peer is the one to report.
+            // Only the first such peer is reported, so ignore later ones.
             let _ = self.shared.contradiction.set(peer);
         }
     }
@@ -281,8 +287,8 @@ impl Peers {
         *self.shared.contradiction.wait().await
     }
 
-    /// Waits until the first membership change if the peer's release does not support changes, and
-    /// forever otherwise.
+    /// Waits until the peer's release can no longer take part in the cluster. For an outdated
+    /// release, this happens at the first membership change. For a current one, it never happens.
     pub(super) async fn until_unsupported(&self, node: ProcessId, program: Program) -> Error {
         self.until(|roster| program == Program::Outdated && roster.version > 0)
             .await;
@@ -309,7 +315,8 @@ impl Peers {
         }
     }
 
-    /// Waits until this node has another address than `bound`, and returns it.
+    /// Waits until the roster assigns this node an address other than `bound`, and returns the new
+    /// address.
     pub(super) async fn until_moved_from(&self, bound: &Address) -> Address {
         let moved = |peering: &Peering| {
             let (roster, me) = (peering.roster(), peering.roster().member(self.me)?);

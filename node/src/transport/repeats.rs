@@ -1,9 +1,10 @@
 //! Drops retransmissions of a message while its first copy is in flight.
 //!
 //! A protocol resends a message when its response is late, but a live connection loses nothing. On
-//! a slow link, the copies would delay the response further and cause more copies. A repeat is
-//! therefore dropped, and a [mark](super::control::Control::Mark) is sent in its place. Once the
-//! peer has echoed that, the next repeat is sent. To the protocol this is the loss of a message.
+//! a slow link, the copies would delay the response further and cause more copies. The transport
+//! therefore drops such a *repeat*, and sends a [mark](super::control::Control::Mark) instead. The
+//! peer's echo of the mark proves that it has read the first copy, so a later repeat can be sent.
+//! To the protocol, a dropped repeat is an ordinary message loss.
 
 use std::collections::VecDeque;
 
@@ -11,10 +12,11 @@ use foldhash::{HashMap, HashMapExt};
 
 use crate::environment::Tunable;
 
-/// The number of latest messages that are always remembered.
+/// The filter remembers at least this many of the most recent messages.
 const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
-/// An echo does not wait for the peer's disk, so it may precede the response. Further repeats are
-/// therefore dropped after the echo. Their number is the message's size divided by this value.
+/// After the echo, a message's size divided by this value gives the number of further repeats to
+/// drop, up to `GRACE_MAX`. This gives the peer time to store the message, because its response
+/// waits for the disk but its echo does not.
 const BYTES_PER_GRACE: Tunable = Tunable::new("bytes for each dropped repeat", 16, 1 << 15);
 const GRACE_MAX: usize = 8;
 
@@ -47,12 +49,12 @@ impl Sent {
     }
 }
 
-/// The latest messages of a connection.
+/// The retransmission filter of a connection, which remembers the recently sent messages.
 #[derive(Debug)]
 pub(super) struct Repeats {
     newer: HashMap<u64, Sent>,
     older: HashMap<u64, Sent>,
-    /// By ascending position.
+    /// The sent messages that have a position, in ascending order.
     sequence: VecDeque<(u64, Sent)>,
     /// The number of the latest mark. It keeps growing when the connection is replaced.
     marks: u64,
@@ -70,13 +72,14 @@ impl Repeats {
         }
     }
 
-    /// Whether a message of this size is to be sent.
+    /// Returns whether a message should be sent, and if so remembers it. `bytes` is the message's
+    /// size.
     pub(super) fn admit(&mut self, identity: Identity, bytes: usize) -> bool {
         let (marks, grace) = (self.marks, (bytes / BYTES_PER_GRACE.get()).min(GRACE_MAX));
         match identity {
             Identity::Hash(hash) => self.admit_hash(hash, Sent { marks, grace }),
-            // Drop at least one more repeat, because a needless one also resends all later
-            // messages.
+            // Drop at least one repeat after the echo, because a needless retransmission causes all
+            // later messages to be resent too.
             Identity::Position(position) => {
                 let grace = grace.max(1);
                 self.admit_position(position, Sent { marks, grace })
@@ -123,7 +126,8 @@ impl Repeats {
         self.echoed = self.echoed.max(mark.min(self.marks));
     }
 
-    /// The connection has ended, so any message may be lost.
+    /// Forgets all messages when the connection ends. Any of them may have been lost, so their
+    /// retransmissions must be sent.
     pub(super) fn clear(&mut self) {
         self.newer.clear();
         self.older.clear();

@@ -48,12 +48,13 @@ impl Room {
         })))
     }
 
-    /// Returns the number of connections.
+    /// Reports the usage of the budget, and returns the number of client connections.
     pub(super) fn add_levels(&self, levels: &mut Levels) -> u64 {
         let holders = lock(&self.0);
         let connections = holders.connections.len() as u64;
         levels.empty("bytes in the buffers of clients", holders.bytes);
-        // Each outbox has a share, and a request that was never answered keeps its outbox.
+        // Count the outboxes by their references to the budget. A request that is never answered
+        // keeps its outbox alive, so a surplus outbox reveals a leak.
         let outboxes = Arc::strong_count(&self.0) as u64 - 1;
         levels.at_most("outboxes of clients", outboxes, connections);
         connections
@@ -118,8 +119,9 @@ impl Share {
         }
     }
 
-    /// Returns `None` if the budget is met. A sole user of the budget is never evicted, so even a
-    /// small budget admits the longest frame.
+    /// If the budget is exceeded, removes and returns the connection that has gone longest without
+    /// releasing memory. A sole user of the budget is never evicted, so even a small budget admits
+    /// the longest frame.
     fn remove_slowest(&self) -> Option<Holder> {
         let mut holders = lock(&self.room.0);
         if holders.bytes <= holders.bytes_max {

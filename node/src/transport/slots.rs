@@ -50,7 +50,8 @@ impl<Source: Eq + Hash> Slots<Source> {
     }
 }
 
-/// The source of a connection that is not authenticated yet. One IPv6 host may own a whole /64.
+/// The host that an unauthenticated connection is counted against. IPv6 addresses are truncated to
+/// 64 bits, because one host may own a whole /64.
 pub(super) fn host(from: SocketAddr) -> IpAddr {
     match from.ip().to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -58,7 +59,8 @@ pub(super) fn host(from: SocketAddr) -> IpAddr {
     }
 }
 
-/// Runs a connection's task under its token.
+/// Runs a connection's task until its token is cancelled. Cancels the token when the task ends,
+/// which frees the slot.
 pub(super) async fn occupy(token: CancellationToken, task: impl Future) {
     let _ends = token.clone().drop_guard();
     tokio::select! {

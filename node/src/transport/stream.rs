@@ -40,7 +40,8 @@ pub(super) async fn dial(
     }
 }
 
-/// The inner error is a denial that the caller must send in response to the hello.
+/// Sets up an inbound stream, with TLS if the other side uses it. An inner error means that access
+/// is denied, and must be sent in response to the hello.
 pub(super) async fn accept(
     stream: Stream,
     settings: &TransportSettings,
@@ -66,7 +67,8 @@ pub(super) async fn accept(
         }
         None if is_tls => {
             let error = Error::denied("the caller uses TLS, but the node has no [tls] table");
-            // From any plain-text response, the caller can infer that this node does not use TLS.
+            // Respond in plain text, from which the other side infers that this node does not use
+            // TLS.
             let answer = first(&Answer::Err(error.to_string()))?;
             stream.write_all(&answer).await?;
             linger(stream).await;
@@ -93,15 +95,15 @@ fn boxed((reader, writer): (impl Reader + 'static, impl Writer + 'static)) -> Ha
 fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Error> {
     // The outbox already batches frames, so Nagle's algorithm would only add delay.
     stream.set_nodelay(true)?;
-    // TCP keepalive has a resolution of one second.
+    // Use at least one second, which is the resolution of TCP keepalive.
     let silence = settings.stall_timeout.max(Duration::from_secs(1));
     let keepalive = TcpKeepalive::new()
         .with_time(silence)
         .with_interval(silence);
     let socket = SockRef::from(stream);
     socket.set_tcp_keepalive(&keepalive)?;
-    // Otherwise a connection recovers late from a long partition, because TCP doubles its timeout
-    // with each retransmission.
+    // Close a stalled connection, so that it is dialled again. TCP doubles its timeout with each
+    // retransmission, so the old connection would recover slowly from a long partition.
     #[cfg(target_os = "linux")]
     socket.set_tcp_user_timeout(Some(settings.stall_timeout))?;
     Ok(())

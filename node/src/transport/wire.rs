@@ -16,7 +16,8 @@ pub struct Wire<M> {
     pub(crate) keep_alive: Option<KeepAlive<M>>,
     /// Converts a message for a peer that lacks the wire extensions. A result of `None` drops it.
     pub(crate) without_additions: Option<fn(M) -> Option<M>>,
-    /// The position of a message in a sequence. It identifies repeats that differ in their bytes.
+    /// Returns a message's sequence number, which identifies retransmissions even if their bytes
+    /// differ from the original.
     pub(crate) position: Option<fn(&M) -> Option<u64>>,
 }
 

@@ -19,7 +19,7 @@ const OVERHEAD: u64 = 1 << 16;
 /// The tables on a nearly full disk are compacted only if that frees more than this many bytes.
 const GAIN_MIN: Tunable = Tunable::new("gain of a compaction", 1 << 16, 1 << 20);
 
-/// The permission to write while the disk keeps some free space.
+/// A permission to write, which holds as long as the disk's free space stays above a minimum.
 pub(super) struct Allowance<'a> {
     space: &'a DiskSpace,
     /// The free bytes that must remain.
@@ -58,8 +58,9 @@ impl<'a> Allowance<'a> {
     }
 }
 
-/// Grants the space for a blob of this size. If the disk lacks it, first returns the store's unused
-/// space to the file system, provided that this makes room for the blob or refills the reserve.
+/// Grants the space for a blob of `size` bytes. If the disk is too full, this shrinks the store's
+/// files and tries again, but only if shrinking would make the blob fit or help to refill the
+/// reserve.
 pub(super) fn admit<'a>(
     engine: &RwLock<Engine>,
     space: &'a DiskSpace,
@@ -81,8 +82,8 @@ pub(super) fn admit<'a>(
     Err(Error::NoRoom { room, free })
 }
 
-/// Returns unused space to the file system. The log file keeps its space unless its records fit
-/// into the tables.
+/// Returns unused space to the file system. The log file shrinks only if the disk has enough space
+/// to move its records to the tables.
 pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
     let (begin, engine) = (now(), &mut *exclusive(engine));
     let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
@@ -108,7 +109,8 @@ pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Res
     }
 }
 
-/// The reusable bytes in the file of the tables. Computing this reads all their pages.
+/// The reusable space in the database file, in bytes. Computing this reads every page of the blob
+/// and record tables.
 fn unused(engine: &Engine, space: &DiskSpace) -> Result<u64, Error> {
     let transaction = engine.database.begin_read()?;
     let bytes = |it: TableStats| it.stored_bytes() + it.metadata_bytes() + it.fragmented_bytes();

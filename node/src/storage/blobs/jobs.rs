@@ -51,7 +51,8 @@ impl Jobs {
             Job::Resume => {}
             Job::Delete(blobs) => {
                 self.delete(blobs);
-                // The tables have unused pages now, although the disk has no more free space.
+                // Retry the postponed blobs. They can reuse the freed pages, even though the disk's
+                // free space has not grown.
                 self.retry();
             }
             Job::Shrink => note(headroom::shrink(&self.engine, &self.space)),
@@ -95,7 +96,8 @@ impl Jobs {
         }
     }
 
-    /// If the disk lacks space, deletes the partial blob and fails with [`Error::NoRoom`].
+    /// Writes a blob, and returns its size in bytes. If the disk lacks space, deletes the partial
+    /// blob and fails with [`Error::NoRoom`].
     fn write(&self, blob: &Order, contents: &dyn Contents) -> Result<usize, Error> {
         blob.check_wanted()?;
         let size = contents.size()? as u64;

@@ -32,7 +32,7 @@ impl BlobId {
         self.0 + 1
     }
 
-    /// The encoding of a reference, after its version byte.
+    /// Encodes the id as it appears in a reference, after the version byte.
     pub(super) fn to_bytes(self) -> [u8; size_of::<u64>()] {
         self.0.to_le_bytes()
     }
@@ -46,7 +46,7 @@ impl BlobId {
 #[derive(Clone, Debug)]
 pub struct Blob<R> {
     order: Order,
-    /// `None` for a checkpoint.
+    /// The record in the blob, or `None` if the blob is a checkpoint.
     record: Option<R>,
     is_durable: bool,
 }
@@ -225,21 +225,22 @@ impl<R: Data> Blobs<R> {
         self.engine.upgrade().map_or(0, |it| read(it).unwrap_or(0))
     }
 
-    /// A log refers to at most one blob. Read errors are ignored, because the store reports them
-    /// elsewhere.
+    /// Reports the resource usage of blobs. A node at rest has at most one blob, the one to which
+    /// its log refers. Read errors are ignored, because the store reports them elsewhere.
     pub(crate) fn add_levels(&self, levels: &mut Levels) {
         levels.at_most("blobs in memory", self.blobs.len() as u64, 1);
         if let Some(engine) = self.engine.upgrade()
             && let Ok((blobs, replaced)) = table::count(&shared(&engine))
         {
             levels.at_most("blobs on disk", blobs as u64, self.blobs.len() as u64);
-            // Frames with only a roster count too, if they precede all records.
+            // Allow a small amount, because frames that contain only a roster count as replaced if
+            // they precede all records.
             levels.at_most("bytes of replaced records", replaced, 1 << 11);
         }
     }
 
-    /// Returns the store's unused space to the file system, after the deletions that are queued.
-    /// This includes the preallocated space. The log's writes wait meanwhile.
+    /// Returns the store's unused and preallocated space to the file system, once the queued
+    /// deletions have finished. Writes to the log are blocked while the files shrink.
     pub fn shrink(&self) {
         self.writer.send(Job::Shrink);
     }

@@ -33,7 +33,8 @@ const UNPACED: Tunable = Tunable::new("pieces without a pause", 0, 1 << 7);
 /// memory, because the log grows until the blob is written.
 const PAUSE: u32 = 1;
 
-/// Counts a part, and returns whether it is synced.
+/// Returns the durability for the next part's transaction, so that one in every `UNSYNCED_MAX`
+/// parts is synced.
 fn next_durability(unsynced: &mut usize) -> Durability {
     *unsynced = (*unsynced + 1) % UNSYNCED_MAX.get();
     match unsynced {
@@ -48,7 +49,7 @@ fn next_durability(unsynced: &mut usize) -> Durability {
 pub(super) struct Pace(pub(super) Arc<AtomicBool>);
 
 impl Pace {
-    /// Pauses after a part that was begun at this time.
+    /// Pauses in proportion to the time spent on the part that started at `begin`.
     fn pause(&self, begin: Instant) {
         if self.0.load(Ordering::Relaxed) {
             block_for(elapsed(begin) * PAUSE);
@@ -183,7 +184,8 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
     loop {
         let begin = now();
         let mut transaction = database.begin_write()?;
-        // redb reuses the pages that a deletion frees only after a sync, and grows until then.
+        // Sync regularly, because redb reuses freed pages only after a sync, and its file grows
+        // until then.
         let is_set = transaction.set_durability(next_durability(&mut unsynced));
         is_set.expect("there are no savepoints, and no other processes");
         let keys = {

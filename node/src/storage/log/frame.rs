@@ -8,8 +8,9 @@
 //! one position, so recycled space holds no valid frame, and no client can write a value that
 //! resembles one.
 //!
-//! Recovery stops at the first invalid frame, and searches the remaining space for a later tag,
-//! which proves damage. Chained checksums could not be followed past the damage.
+//! Recovery stops at the first invalid frame, and searches the remaining space for a later tag.
+//! Finding one proves that the frame was damaged, and not torn by a crash. This is why checksums
+//! are not chained: a chain could not be verified past the damage.
 
 use std::io::{self, BufReader, Read};
 use std::ops::Range;
@@ -27,7 +28,7 @@ const WORD: usize = size_of::<u64>();
 const HEADER: usize = 3 * WORD;
 /// The size of the shortest frame, in bytes.
 pub(in crate::storage) const FRAME_MIN: u64 = (HEADER + WORD) as u64;
-/// The words that are read at once.
+/// The size of the read buffer, in 8-byte words.
 const BUFFER: Tunable = Tunable::new("words in a read of the log", 64, 1 << 15);
 
 pub(super) fn encode(salt: u64, position: u64, entries: &[Entry]) -> Result<Vec<u8>, Error> {
@@ -47,7 +48,7 @@ pub(super) fn encode(salt: u64, position: u64, entries: &[Entry]) -> Result<Vec<
 pub(super) struct Frames<'a> {
     bytes: BufReader<Cursor<'a>>,
     salt: u64,
-    /// From the end of the last valid frame to the end of the range.
+    /// The positions that remain to be read, starting at the end of the last valid frame.
     positions: Range<u64>,
 }
 
@@ -67,7 +68,8 @@ impl<'a> Frames<'a> {
         self.positions.start
     }
 
-    /// The entries of the next frame. `None` if there is no valid frame, which ends the reading.
+    /// Reads the entries of the next frame. Returns `None` if there is no valid frame, after which
+    /// the caller must stop reading.
     pub(super) fn read(&mut self) -> io::Result<Option<Vec<Entry>>> {
         let left = self.positions.end - self.positions.start;
         let Some(payload_max) = left.checked_sub(HEADER as u64) else {
@@ -131,7 +133,7 @@ pub(super) fn exists_after(file: &dyn Disk, layout: &Layout, position: u64) -> i
     let mut bytes = layout.segments.reader(file, position..u64::MAX);
     let mut buffer = vec![0; buffer_bytes(layout.segments.capacity())];
     loop {
-        // Segments begin and end at whole words.
+        // Segments are aligned to words, so no tag is split between two reads.
         let length = bytes.read(&mut buffer)?;
         if length == 0 {
             return Ok(false);

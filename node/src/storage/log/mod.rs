@@ -7,8 +7,9 @@
 //! which changes only when space is added or recycled.
 //!
 //! The log ends at its first invalid frame. A frame is written only after the previous one is
-//! synced, so a crash can tear only the last. An invalid frame is damage if another follows it, if
-//! the layout counts it as synced, or if the store is behind its high-water mark.
+//! synced, so a crash can tear only the last. An invalid frame is therefore reported as damage if
+//! another frame follows it, if the layout records it as synced, or if the store is behind its
+//! high-water mark.
 //!
 //! Locks are taken in this order: `reading`, `resizing`, a write transaction, `state`.
 
@@ -37,10 +38,12 @@ mod summary;
 
 /// The file grows by multiples of this many bytes.
 const PAGE: u64 = 1 << 12;
-/// A full file doubles, but grows by at most this many bytes, because a batch waits meanwhile.
+/// The limit on the bytes that are added when a full file doubles in size. Growth is limited,
+/// because a batch has to wait for it.
 const GROWTH_MAX: Tunable = Tunable::new("growth of the log file", 1, 2 << 20);
-/// The bytes of zeros in one preallocating write. Larger writes would slow later syncs: the page
-/// cache groups data that is written together, and scans the whole group when a part is rewritten.
+/// The size of each write of zeros during preallocation, in bytes. Larger writes would slow later
+/// syncs: the page cache groups data that is written together, and scans the whole group when a
+/// part is rewritten.
 const ZEROS: Tunable = Tunable::new("zeros in a write", 1 << 12, 1 << 16);
 
 /// The location of the frames in the file. Its encoding is part of store format 4.
@@ -54,7 +57,8 @@ struct Layout {
 
 #[derive(Clone, Debug)]
 struct State {
-    /// Its `synced` is the current end of the log.
+    /// The current layout. Unlike in the stored copy, `synced` is always the current end of the
+    /// log.
     layout: Layout,
     summary: Summary,
     /// The position of the last frame.
@@ -70,9 +74,10 @@ pub(super) struct Log {
     integrity: Integrity,
     /// Held by a [`View`], so that its frames are not recycled.
     reading: Mutex<()>,
-    /// Held from reading the segments until their change is durable.
+    /// Serialises changes of the layout. It is held from reading the old segments until the new
+    /// ones are durable.
     resizing: Mutex<()>,
-    /// Never held during I/O.
+    /// This lock is never held during I/O.
     state: Mutex<State>,
 }
 
@@ -128,8 +133,8 @@ impl Log {
         if end < layout.synced || frame::exists_after(&*file, &layout, end)? {
             return Err(Error::Damaged(describe_damage(&layout, end)));
         }
-        // The last frame may be only in the page cache. If its sync has failed, Linux has marked
-        // its pages as clean, and another sync alone would not write them.
+        // Rewrite the last frame, because it may be only in the page cache. If its sync failed,
+        // Linux marked its pages as clean, so another sync alone would not write them.
         if let Some(position) = last.filter(|_| end > layout.synced) {
             let frame = frame::encode(layout.salt, position, &last_entries)?;
             frame::write(&*file, &layout, position, &frame)?;
@@ -214,7 +219,8 @@ impl Log {
         Ok(())
     }
 
-    /// Detects that the file was overwritten in place by an older copy, which keeps its inode.
+    /// Checks that the last frame is still in the file. This detects a file that was overwritten in
+    /// place with an older copy, which a check of the inode would miss.
     fn check_last_frame(&self, layout: &Layout) -> io::Result<()> {
         let last = lock(&self.state).last;
         match last.filter(|last| *last >= layout.segments.start()) {
@@ -263,8 +269,8 @@ impl Log {
         Ok(())
     }
 
-    /// Recycles the frames that the latest replacement of a log made obsolete: those before that
-    /// process's first live record.
+    /// Recycles the frames that became obsolete when a process last replaced its log. These are the
+    /// frames before that process's first live record.
     ///
     /// Other processes' live records in those frames move to the tables, as do the records in
     /// reserved positions. Does nothing unless `fits` accepts their size in bytes.
@@ -337,8 +343,9 @@ impl View<'_> {
         }
     }
 
-    /// The position of the first frame with a live record of `until`, or else the end of the log.
-    /// Also returns the entries that the tables need in order to replace all earlier frames.
+    /// Finds the first frame with a live record of the process `until`. Returns its position, or
+    /// the end of the log if there is no such frame. Also returns the entries that must move to the
+    /// tables before the earlier frames can be discarded.
     fn live_entries(&self, until: Option<u16>) -> Result<(u64, Vec<Entry>), Error> {
         let summary = self.summary();
         let mut live = Vec::from_iter(summary.entries());

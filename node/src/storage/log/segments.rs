@@ -33,7 +33,8 @@ impl Segments {
         self.start + self.capacity()
     }
 
-    /// The offsets of those positions that are in a segment, in order.
+    /// Maps a range of log positions to ranges of file offsets, in log order. Positions outside the
+    /// segments are skipped.
     pub(super) fn locate(&self, positions: Range<u64>) -> impl Iterator<Item = Range<u64>> {
         let mut next = self.start;
         self.offsets.iter().filter_map(move |segment| {

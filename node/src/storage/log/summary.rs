@@ -1,4 +1,4 @@
-//! The entries of the log file that supersede earlier ones. They are also kept in memory.
+//! An in-memory summary of the log file: the latest roster, and where each process's log begins.
 
 use std::collections::BTreeMap;
 
