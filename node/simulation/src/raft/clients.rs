@@ -146,7 +146,7 @@ impl Service for Run {
 async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallError> {
     let (plan, workload) = (&run.cluster.plan, &run.workload);
     let mut client = run.client_by_file(plan.settings.patience);
-    if rng.bool() {
+    if rng.bool() || workload.is_healed.get() {
         client = client.with_roster(&run.roster());
     }
     let client = Arc::new(client);
@@ -177,13 +177,16 @@ async fn work_in_session(run: &Run, rng: &mut Rng) -> Result<Infallible, CallErr
             }
         };
         let result = workload.timed(operation).await;
-        // Only a client that has lost all members needs a new roster.
-        let may_restart = !workload.is_healed.get() || run.roster().version > 0;
+        // In a healed cluster, only a client that may have lost all members needs a new roster.
+        let mut restarts = || match workload.is_healed.get() {
+            true => run.roster().version > 0,
+            false => rng.u8(..3) == 0,
+        };
         match result {
             Ok(Action::Read(value) | Action::Write(value) | Action::Swap(_, value)) => {
                 seen.insert(key, value);
             }
-            Err(error) if may_restart && rng.u8(..3) == 0 => return Err(error),
+            Err(error) if restarts() => return Err(error),
             _ => {}
         }
     }
