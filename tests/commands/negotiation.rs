@@ -1,11 +1,21 @@
-//! Connections whose negotiation a restart interrupts, on a simulated clock.
+//! Connections whose negotiation is interrupted, on a simulated clock.
 
 use std::time::Duration;
 
+use quorate::protocol::ProcessId;
 use quorate_node::environment::sleep;
-use quorate_simulation::harness::{kill, levels};
+use quorate_node::key_value::MULTI_PAXOS;
+use quorate_node::transport::{Connection, Hello, Speaker};
+use quorate_simulation::harness::{CLUSTER, kill, levels};
 
-use crate::uneven_disks::on_both_logs;
+use crate::uneven_disks::{on_both_logs, on_log};
+
+async fn lacks_reports(node: u16) -> bool {
+    let levels = levels(node).await.unwrap();
+    levels
+        .excess()
+        .any(|it| it.name.contains("without a report"))
+}
 
 #[test]
 fn a_peer_that_restarts_during_the_negotiation_is_not_taken_for_an_older_program() {
@@ -15,11 +25,32 @@ fn a_peer_that_restarts_during_the_negotiation_is_not_taken_for_an_older_program
             sleep(Duration::from_millis(1) * step).await;
             kill(2);
             sleep(Duration::from_secs(1)).await;
-            let levels = levels(2).await.unwrap();
-            let lacks_reports = levels
-                .excess()
-                .any(|it| it.name.contains("without a report"));
-            assert!(!lacks_reports, "after {step} steps");
+            assert!(!lacks_reports(2).await, "after {step} steps");
         }
+    });
+}
+
+#[test]
+fn an_abandoned_handshake_does_not_erase_the_report_of_the_live_connection() {
+    on_log(MULTI_PAXOS, async |session| {
+        let (_, address) = session.client().nodes().nth(2).unwrap();
+        let dial = async |hello: &Hello| {
+            Connection::dial(address, hello, &Default::default())
+                .await
+                .unwrap()
+                .hello
+        };
+        let client = Hello {
+            cluster: CLUSTER.into(),
+            protocol: MULTI_PAXOS.into(),
+            speaker: Speaker::Client,
+            disks: Default::default(),
+        };
+        let mut peer = dial(&client).await;
+        peer.speaker = Speaker::Node(ProcessId(1));
+        assert!(!lacks_reports(2).await);
+        dial(&peer).await;
+        sleep(Duration::from_secs(1)).await;
+        assert!(!lacks_reports(2).await, "the report is gone");
     });
 }

@@ -8,6 +8,7 @@ use quorate_models::catalogue::MODELS;
 use serde_json::Value;
 
 const PARTS: &str = include_str!("../../.ci/parts");
+const TESTED_SKETCHES: &str = include_str!("../models/sketches.rs");
 const CONTRIBUTING: &str = include_str!("../../CONTRIBUTING.md");
 
 /// Whether a file, or a file in a directory, has an ignored test that `.ci/run` leaves out.
@@ -72,8 +73,9 @@ fn exactly_the_instances_outside_all_tiers_are_listed_as_not_run_regularly() {
             let is_deep = placements
                 .iter()
                 .any(|it| it.instance == name && it.is_deep);
+            let is_tested = model.name() == "sketches" && TESTED_SKETCHES.contains(name);
             // tests/models/mutants.rs checks the instance of each mutant without the mutant.
-            if !is_deep && mutants.iter().all(|it| it.instance != name) {
+            if !is_deep && !is_tested && mutants.iter().all(|it| it.instance != name) {
                 outside.push(format!("{} --instance {name}", model.name()));
             }
         }

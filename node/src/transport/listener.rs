@@ -7,7 +7,7 @@ use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::net::TcpListener;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -413,20 +413,26 @@ impl Reception {
             }
         };
         let has_controls = self.checks.features.negotiates();
-        self.on_disk_report(from, None);
+        let (opened, mut is_first) = (now(), true);
         loop {
             let delivery = match first.take() {
                 Some(frame) => self.inboxes.deliver_message(from, &frame)?,
                 None => match receiver.peer_frame(has_controls, &on_progress).await? {
                     Some(Frame::Message(frame)) => self.inboxes.deliver_message(from, frame)?,
                     Some(Frame::Control(control)) => {
-                        self.on_control(from, control, sender).await?;
+                        is_first = false;
+                        self.on_control(from, opened, control, sender).await?;
                         consume_budget().await;
                         continue;
                     }
                     None => return Ok(()),
                 },
             };
+            // A peer that begins without an offer is an older release, and sends no reports. The
+            // handshake alone does not show that, because the peer may have abandoned it.
+            if std::mem::take(&mut is_first) {
+                self.on_disk_report(from, opened, None);
+            }
             count(&self.counters.received);
             if !delivery.await {
                 return Ok(());
@@ -438,6 +444,7 @@ impl Reception {
     async fn on_control(
         &self,
         from: ProcessId,
+        opened: Instant,
         control: Control,
         sender: &mut Sender,
     ) -> Result<(), Error> {
@@ -445,14 +452,14 @@ impl Reception {
             Control::Offer(_) => sender.offer().await?,
             Control::Mark(number) => self.outboxes[&from].put_control(Control::Echo(number)),
             Control::Echo(number) => self.outboxes[&from].on_echo(number),
-            Control::Disk(report) => self.on_disk_report(from, Some(report)),
+            Control::Disk(report) => self.on_disk_report(from, opened, Some(report)),
         }
         Ok(())
     }
 
-    fn on_disk_report(&self, from: ProcessId, report: Option<Report>) {
+    fn on_disk_report(&self, from: ProcessId, opened: Instant, report: Option<Report>) {
         if let Some(neighbours) = &self.checks.features.neighbours {
-            neighbours.on_report(from, report);
+            neighbours.on_report(from, opened, report);
         }
     }
 

@@ -1,6 +1,8 @@
 //! The reports on disk space that nodes exchange.
 
+use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::time::Instant;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use tokio::sync::watch;
@@ -26,6 +28,8 @@ pub(crate) struct Reports {
 pub(crate) struct Neighbours {
     own: watch::Sender<Report>,
     reports: Mutex<Reports>,
+    /// When the connection that delivered each peer's current report was opened.
+    sources: Mutex<BTreeMap<ProcessId, Instant>>,
 }
 
 impl Neighbours {
@@ -42,8 +46,14 @@ impl Neighbours {
         set(&mut lock(&self.reports).connected, peer, is_open);
     }
 
-    /// Records a peer's report, or forgets its previous one if `report` is `None`.
-    pub(super) fn on_report(&self, peer: ProcessId, report: Option<Report>) {
+    /// Records a peer's report, or forgets its previous one if `report` is `None`. Ignores a
+    /// connection that was `opened` before that of the current report, because its data is stale.
+    pub(super) fn on_report(&self, peer: ProcessId, opened: Instant, report: Option<Report>) {
+        let sources = &mut *lock(&self.sources);
+        if sources.get(&peer).is_some_and(|latest| opened < *latest) {
+            return;
+        }
+        sources.insert(peer, opened);
         let reports = &mut *lock(&self.reports);
         set(&mut reports.low, peer, report.is_some_and(|it| it.is_low));
         set(
