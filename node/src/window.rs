@@ -156,6 +156,10 @@ impl Window {
             self.sample = None;
         }
         if was_alone {
+            // If the latency has jumped, the faster responses in the sample would undo the rise.
+            let delay_max = self.bounds.delay_max;
+            self.sample
+                .take_if(|it| latency > it.sum / it.count * TOLERANCE + delay_max);
             self.unloaded = self.unloaded.max(latency);
         }
     }

@@ -100,7 +100,12 @@ async fn keep_bare_majority(run: &Run) -> ! {
         ProcessSet::from_iter(order.iter().copied().filter(|_| !run.cluster.is_founded()));
     let mut disabled = BTreeMap::new();
     loop {
-        let usable = usable(run);
+        let (usable, version) = (usable(run), run.roster().version);
+        // A leader may crash before any node has stored a corrected address. The moved member is
+        // then unreachable until the others commit that change again.
+        if version > 0 && run.monitor().views.values().all(|it| it.roster < version) {
+            healed = healed.either(usable);
+        }
         for voters in electorates(run, healed) {
             for node in order
                 .iter()
@@ -136,11 +141,12 @@ pub(super) async fn heal_all(run: &Run) -> Option<()> {
     tracing::warn!("all nodes are healed");
     let correct = async || {
         write(run).await?;
-        for (node, _) in run
-            .roster()
+        let roster = run.roster();
+        let misplaced = roster
             .current()
-            .filter(|(_, it)| !pipe::exists(&it.address))
-        {
+            .filter(|(_, it)| !pipe::exists(&it.address));
+        // A learner has the highest id. It comes first, because a voter's move may need it.
+        for (node, _) in Vec::from_iter(misplaced).into_iter().rev() {
             let address = run.new_address(true);
             let is_learner = run.roster().membership.learners().contains(node);
             match run.change(Change::SetAddress { node, address }).await {

@@ -33,6 +33,8 @@ pub(super) struct View {
     pub(super) last: Index,
     /// The last membership in the log, unless the node knows that it is committed.
     pub(super) proposed: Option<Membership>,
+    /// The version of the roster by which the node dials its peers.
+    pub(super) roster: u64,
     /// The highest index that the log has ever had.
     reached: Index,
 }
@@ -294,7 +296,7 @@ where
             .get(&self.me)
             .is_none_or(|it| it.version < roster.version)
         {
-            monitor.rosters.insert(self.me, roster);
+            monitor.rosters.insert(self.me, Arc::clone(&roster));
         }
         let (view, last) = (
             monitor.views.entry(self.me).or_default(),
@@ -304,6 +306,7 @@ where
             commit: state.commit,
             last,
             proposed: (!members.is_committed).then_some(members.latest),
+            roster: roster.version,
             reached: view.reached.max(last),
         };
         monitor.check_acknowledged(self.me, (state.term, last));
