@@ -125,10 +125,10 @@ fn the_window_opens_again_after_the_peers_have_become_distant() {
 
 #[test]
 fn fast_responses_from_before_a_rise_of_the_latency_do_not_close_the_window() {
-    let latency = |tick, _| if tick < 14 { 1 } else { 40 };
-    // These first writes take 14 ticks, and leave an unfinished measurement.
-    let sizes = &[16, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 250];
-    assert!(bursts(sizes, latency)[15] <= bursts(&[1, 250], |_, _| 40)[1]);
+    let latency = |tick, _| if tick < 17 { 1 } else { 40 };
+    // The first burst opens the window. The next 14 writes leave an unfinished measurement.
+    let sizes = &[100, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 250];
+    assert!(bursts(sizes, latency)[16] <= 3 * 40);
 }
 
 #[test]
