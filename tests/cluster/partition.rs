@@ -11,7 +11,7 @@ use crate::promises;
 enum Served {
     All,
     Reads,
-    /// Reads of what a node knows for good.
+    /// Only reads of registers whose chosen value the node has learned.
     Known,
     Nothing,
 }
