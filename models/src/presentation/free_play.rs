@@ -1,4 +1,4 @@
-//! The parameters of the Explorer's free play. "Free play" in `docs/checking/exploring.md` lists the limits.
+//! The parameters of the Explorer's free play. The page shows each model's remaining limits.
 
 use quorate_checker::presentation::FreePlay;
 use quorate_system::Environment;
