@@ -8,6 +8,18 @@
 (* has quorums that differ between the phases.  Each record is *forced*:   *)
 (* nothing that its writer says after it may be heard before it is         *)
 (* durable.                                                                *)
+(*                                                                         *)
+(* The spec keeps the spent messages that the model removes. With the view *)
+(* WithoutSpent, TLC merges states that differ only in those messages. TLC *)
+(* keeps an arbitrary state of each class, so the tests then compare state *)
+(* counts but not transitions.                                             *)
+(*                                                                         *)
+(* The refinement mapping derives the chosen values from the messages in   *)
+(* the network. Instances that remove messages therefore violate the       *)
+(* refinement, which is an artefact of the mapping.                        *)
+(*                                                                         *)
+(* Duplication masks a lost message, so only instances without duplication *)
+(* show that learners must request the decision.                           *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 

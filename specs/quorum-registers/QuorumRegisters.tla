@@ -9,6 +9,9 @@
 (* many, and the names of the phases.  What many systems leave out are     *)
 (* constants here: the query phase of a write, and the propagation phase   *)
 (* of a read.                                                              *)
+(*                                                                         *)
+(* The client history is a variable, so TLC checks linearizability by its  *)
+(* definition. The model uses Quorate's history checker instead.           *)
 (***************************************************************************)
 EXTENDS Integers, Sequences, FiniteSets
 

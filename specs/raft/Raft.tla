@@ -20,6 +20,10 @@
 (*                                                                         *)
 (* Snapshots, reads and sessions are left out.  Membership.tla has changes *)
 (* of the members.                                                         *)
+(*                                                                         *)
+(* Unlike in the paper, the leader announces a new commit index to an up-  *)
+(* to-date follower with a separate message. The follower responds only if *)
+(* the logs disagree or the term is stale.                                 *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 

@@ -10,6 +10,11 @@
 (* coordinates at first, every other process takes part in every           *)
 (* transaction.  A record is *forced* if nothing that its writer says      *)
 (* after it may be heard before it is durable; else it is *lazy*.          *)
+(*                                                                         *)
+(* Timers need strong fairness. An accurate timer fires only when the      *)
+(* system is otherwise idle, so each retransmission briefly disables all   *)
+(* other timers. One fairness condition covers all of a process's timers   *)
+(* of one kind, because each strong fairness condition doubles TLC's work. *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 

@@ -1,4 +1,7 @@
 //! Draws the settings and the faults of a run from its seed.
+//!
+//! Each fault has its own seed, so minimising a failed run can remove one fault without changing
+//! the others.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};

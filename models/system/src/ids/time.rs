@@ -1,39 +1,45 @@
-//! When timers fire.
+//! Decides which timers may fire in a state.
 //!
-//! *Asynchronous* timers may fire whenever they are set: nothing is known about delays, so a process cannot
-//! tell one that is down from one that is slow.
+//! # Asynchronous timers
 //!
-//! *Accurate* timers fire only at *quiescence*: where no delivery to a live process and no flush would change
-//! anything. That is so where delays are bounded, and every timer is longer than all that is on its way when
-//! it is set, with all that comes of it, can take. What waits at a cut of the network is not on its way:
-//! nobody knows how long the cut will stay, so no timer is longer than that. Three kinds of timers are held to
-//! more than that:
+//! An *asynchronous* timer may fire at any time while it is set. A process therefore cannot
+//! distinguish a crashed peer from a slow one.
 //!
-//! * One that [suspects](TimerKind::Suspects) a process fires only if that process is down, or cannot be heard
-//!   because of a cut. That nobody who is up and can be reached is silent for so long is assumed: at quiescence
-//!   everything sent to and fro has arrived, but whoever still waits itself says nothing. Who is down and who is cut off are equally silent, and nobody can tell which it is. Without
-//!   partitions this is a perfect failure detector, which synchronous systems have (Chandra, Toueg:
-//!   *Unreliable failure detectors for reliable distributed systems*, JACM 43(2), 1996); with them it is
-//!   wrong about whoever is up across the cut.
-//! * One that [heartbeats](TimerKind::Heartbeat) of another process restart does not fire while that process is up and can
-//!   be heard.
-//! * One that begins a [campaign](TimerKind::Campaigns) fires at one process at a time, and at each live one in
-//!   its turn. Time-outs of random length do that: in the long run somebody's is shorter than all others' by
-//!   more than a campaign takes, and everybody's is some time. Without it campaigns can thwart each other for
-//!   ever. Whose turn it is goes round: to the next, among those at which such a timer may fire, after the
-//!   last to campaign. Or else there is an oracle that names one leader to all, Ω (Chandra, Hadzilacos, Toueg:
-//!   *The weakest failure detector for solving consensus*, JACM 43(4), 1996): it fires at the first process that is
-//!   up, and at no other ([`Campaigns`]).
+//! # Accurate timers
 //!
-//! In between, it may be that only campaigns begin at any moment, and all other timers are accurate
-//! ([`Timers::CampaignsAsynchronous`]): what is said again is then said again where it was lost. That leaves out runs,
-//! and a model that it makes smaller says so.
+//! An *accurate* timer fires only when the system is *quiescent*: no flush is pending, and no
+//! delivery would change the state. This models bounded delays, with timeouts long enough for every
+//! exchange of messages to finish. Timers do not wait for messages that a partition blocks, because
+//! a partition can outlast any timeout.
 //!
-//! Both hold from the start in a synchronous system ([`Timers::Accurate`]), in which processes still fail,
-//! messages are still lost and the network may still part. In a system that *stabilises* they hold from some
-//! moment on, which nobody is told, and from then on nothing fails, either, and there is no cut: partial
-//! synchrony (Dwork, Lynch, Stockmeyer: *Consensus in the presence of partial synchrony*, JACM 35(2), 1988).
-//! Before that moment it is asynchronous, so what terminates here terminates however long it was not.
+//! Three more rules restrict accurate timers:
+//!
+//! * A timer that [suspects](TimerKind::Suspects) a peer fires only if that peer is down or
+//!   partitioned from the timer's owner. Quiescence does not imply this, because a live peer may be
+//!   silent while it waits for another process. Without partitions, this rule gives a perfect
+//!   failure detector (Chandra and Toueg, 1996).
+//! * A timer that a peer's [heartbeats](TimerKind::Heartbeat) restart does not fire while those
+//!   heartbeats can arrive.
+//! * Only one process at a time may start an [election](TimerKind::Campaigns), because competing
+//!   elections could livelock. With [`Campaigns::InTurn`], the candidates take turns, which models
+//!   randomised timeouts. With [`Campaigns::Leader`], only the first live process campaigns, which
+//!   models the leader oracle Ω (Chandra, Hadzilacos and Toueg, 1996).
+//!
+//! # When timers are accurate
+//!
+//! * With [`Timers::Accurate`], all timers are accurate from the start. Crashes, message loss and
+//!   partitions can still occur.
+//! * With [`Timers::CampaignsAsynchronous`], election timers are asynchronous and all others are
+//!   accurate. This shrinks the model by omitting runs, such as those with early retransmissions.
+//! * In a system that *stabilises*, all timers become accurate at a time unknown to the processes.
+//!   From then on, the network is connected and no fault occurs. This is partial synchrony (Dwork,
+//!   Lynch and Stockmeyer, 1988).
+//!
+//! # References
+//!
+//! * Chandra, Toueg: *Unreliable failure detectors for reliable distributed systems*, JACM 43(2).
+//! * Chandra, Hadzilacos, Toueg: *The weakest failure detector for solving consensus*, JACM 43(4).
+//! * Dwork, Lynch, Stockmeyer: *Consensus in the presence of partial synchrony*, JACM 35(2).
 
 use quorate::protocol::{ProcessId, TimerKind};
 use smallvec::SmallVec;

@@ -1,4 +1,7 @@
 //! The simulated operating system. Its state is local to the thread of the run.
+//!
+//! The simulation has its own scheduler instead of tokio's, because it must pause or kill all tasks
+//! of one machine, and give each machine its own clock.
 
 use std::cell::Cell;
 use std::io;
