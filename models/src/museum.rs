@@ -579,9 +579,9 @@ impl AddedCommand for MuseumCommand {
 const PREFACE: &str = "\
 # The museum of Raft and Paxos bugs
 
-This page lists bugs from public Raft and Paxos implementations, and from Quorate itself. Each bug is planted in Quorate's
-code as a *mutant*, and the model checker detects it. The descriptions are ours. A mutant reproduces a bug as far as Quorate
-has the affected feature, so the original may have had other consequences. The last seven are mutants of `multi-paxos`.
+These bugs come from public Raft and Paxos implementations, and from Quorate itself. Each bug is planted in Quorate's
+code as a *mutant*, which the model checker detects. The descriptions are model-written, and the original bugs may have
+had other consequences. The last seven are mutants of `multi-paxos`.
 
 ```sh
 cargo models mutants raft --mutant figure-8    # print a shortest counterexample; slow
@@ -589,12 +589,8 @@ cargo models explore raft --mutant figure-8    # step through it in the browser;
 cargo models museum --markdown docs/evidence/museum.md  # generate this page; slow
 ```
 
-* *Reported in* links to issues and pull requests. The first link describes the bug best.
-* *Found by* says how the bug in the first report was found, if the report says so.
-* *Harm* is *safety* if servers disagree or clients see wrong results. It is *liveness* if the cluster stalls, either
-  forever or unnecessarily.
-* *Steps* is the length of a shortest counterexample in the named instance. For a liveness property, it counts the steps
-  until the run repeats.
+*Found by* refers to the first linked report. *Steps* is the length of a shortest counterexample. For a liveness
+property, the steps are counted until the run repeats.
 
 | bug | reported in | found by | harm | violated property | instance | steps | mutant |
 | --- | --- | --- | --- | --- | --- | --- | --- |

@@ -25,7 +25,57 @@
 //! # Ok::<(), quorate_proofs::SpecificationError>(())
 //! ```
 //!
-//! `docs/evidence/proofs.md` describes the language.
+//! # The language
+//!
+//! In this section, `prove` is the command `cargo models prove`.
+//!
+//! * `sort NAME: X, Y`: A non-empty set of any size, and the variables that range over it.
+//! * `sort NAME ordered: X`: A totally ordered sort. It has `<`, `<=`, `>`, `>=` and the least
+//!   element `0`.
+//! * `sort NAME of SORT: X`: A family of subsets of `SORT`, such as quorums. `in` tests membership.
+//! * `relation NAME(SORT, …)`: A relation with up to four arguments, none of them a set.
+//! * `define NAME(x: SORT, …) = FORMULA`: An abbreviation.
+//! * `axiom "…" FORMULA`: An assumption about the sorts. `prove` prints it, because it may exclude
+//!   sizes.
+//! * `assumption "…"`: An assumption that the actions embody, such as the kinds of faults. `prove`
+//!   only prints it.
+//! * `initially "…" FORMULA`: A condition on the initial state. A relation that no such condition
+//!   mentions is initially empty. The other relations may begin with any tuples that satisfy all
+//!   conditions.
+//! * `action NAME(x: SORT, …)`: An action. Its `require "…" FORMULA`, `remove` and `add` lines
+//!   follow in this order.
+//! * `add NAME(…) if FORMULA`: Adds the matching tuples; `remove` removes them. The optional
+//!   condition reads the state before the action, and has no quantifiers.
+//! * `invariant "…" FORMULA`: A conjunct of the inductive invariant.
+//! * `property "…" FORMULA`: A consequence of the invariant.
+//!
+//! A relation, definition or action without parameters needs no parentheses. `=` and `!=` compare
+//! two elements of the same sort. They cannot compare sets, such as quorums.
+//!
+//! In order of decreasing precedence, the operators are `not`, `and`, `or`, and then `implies` and
+//! `iff`. `forall X, Y.` and `exists X.` extend as far right as possible. A variable without a
+//! quantifier is universally quantified over its whole statement. `#` begins a comment.
+//!
+//! Every specification must be in EPR with stratified quantifier alternations, a decidable fragment
+//! of first-order logic. For example, if one formula says that each server has a quorum and another
+//! that each quorum has a server, `prove` refuses the specification and prints the cycle between
+//! the two sorts.
+//!
+//! # Vacuous proofs
+//!
+//! A proof fails if the axioms contradict the initial conditions, if no action can change the
+//! initial state, or if an action is provably never enabled. [`prove_with_warnings`] reports these
+//! findings as warnings:
+//!
+//! * An action's updates provably never change the state.
+//! * A sort can have only one element.
+//! * An action with updates has a guard that the invariant does not need.
+//! * A bounded search does not reach an action. The search covers at least all runs of 10 steps
+//!   with 4 elements of each sort. If it takes over 10 s, the warning states the smaller bounds
+//!   that were exhausted.
+//!
+//! A proof also fails if the solver times out or answers *unknown*, except during the larger
+//! bounded searches and the search for unnecessary guards.
 
 mod counterexample;
 mod evaluate;

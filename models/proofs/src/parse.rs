@@ -1,4 +1,4 @@
-//! Parses a specification and checks its sorts. `docs/evidence/proofs.md` describes the language.
+//! Parses a specification and checks its sorts. The crate's documentation describes the language.
 
 use std::collections::BTreeMap;
 use std::mem::{replace, take};

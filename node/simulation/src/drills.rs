@@ -1,4 +1,9 @@
 //! The part of a run between its faults and its final power cut.
+//!
+//! A drill puts the healed cluster into one situation, and checks its behaviour. The drills of
+//! `overload` require 640 clients on congested links to reach more than half the throughput of 32.
+//! In those of `raft::slow_links`, a link may carry 1.5 times the bytes that its receiver may lack,
+//! plus heartbeats.
 
 use bytes::Bytes;
 use quorate::timing::transmission;

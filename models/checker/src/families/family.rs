@@ -113,8 +113,8 @@ pub trait Family: Sync {
 
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
-    /// Flags override those of the default instance. The names after `=>` are the predicates that
-    /// recognise a feature's steps in a `System`. `docs/evidence/combinations.md` has the whole format.
+    /// Quorate's models keep this text in `features.txt`. `docs/evidence/combinations.md` describes
+    /// the generated instances.
     ///
     /// ```text
     /// base: --servers 2
@@ -124,6 +124,38 @@ pub trait Family: Sync {
     /// deep: --servers 3
     /// states per instance: 100,000
     /// ```
+    ///
+    /// Every flag needs a value, and lines that begin with `#` are comments. The other lines are:
+    ///
+    /// * `base: FLAGS`: The smallest instance. These flags override those of the default instance.
+    /// * `feature NAME: FLAGS`, `fault NAME: FLAGS`: A feature or a fault. Its flags override the
+    ///   base. If two features set a numeric flag, the larger value applies. If they disagree on
+    ///   another flag, they exclude each other.
+    /// * `… => PREDICATE PREDICATE`: The feature occurs in a run if each predicate accepts some
+    ///   step. `Application::recognises` defines predicates over a step's action and events.
+    ///   Without a predicate, `Application::exercises` decides from the process's states. The
+    ///   environment recognises its faults.
+    /// * `… | TEXT | TEXT`: For a plain Stateright model: the feature occurs in a run if each text
+    ///   is in the description of some step.
+    /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which a cell's
+    ///   features occur together.
+    /// * `liveness: FLAGS`: The assumptions under which liveness is guaranteed.
+    /// * `when NAME,NAME: FLAGS`: Flags that replace the others in combinations with all these
+    ///   names.
+    /// * `never NAME,NAME: REASON`: Combinations with all these names have no instance.
+    /// * `symmetry: FLAGS`, `deep: FLAGS`: The flags for symmetry reduction, and the bounds of
+    ///   `--deep`.
+    /// * `deep instances: NAME NAME`: The written instances that `--deep` adds. Quorate's own
+    ///   models mark them in `instances.txt` instead.
+    /// * `subsumption instances: NAME`, `merging instances: NAME`: The written instances that use
+    ///   these searches.
+    /// * `search: subsumption`: The search of the generated instances. By default it is the full
+    ///   search.
+    /// * `states per instance: COUNT`: The state limit of a generated default instance. An instance
+    ///   for a required cell may have three times as many.
+    /// * `states per column: COUNT`: The budget for optional cells, for each fault and each of
+    ///   safety and liveness.
+    /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
     /// The generated instances of the default run: the file that `coverage --generate` writes.

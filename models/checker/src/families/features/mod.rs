@@ -2,7 +2,8 @@
 //!
 //! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has a cell for
 //! each pair of features with each fault, and an `Array` lists the instances that cover cells in
-//! the default run. `docs/evidence/combinations.md` describes the method and the formats.
+//! the default run. `docs/evidence/combinations.md` describes the method, and `Family::FEATURES`
+//! documents the syntax.
 
 use super::entry::Entry;
 

@@ -1,5 +1,10 @@
 //! Liveness with the timers' durations. It has the runs of [`PartialSynchrony`](crate::PartialSynchrony)
-//! after stabilisation, without the history. `docs/evidence/reductions.md` describes the method.
+//! after stabilisation, without the history. `docs/evidence/reductions.md` has the limits.
+//!
+//! A cycle on which the goal is ever false is a violation. Without such a cycle, the worst case is
+//! the longest path to a state in which the goal is false. If such a state is reachable from any
+//! cycle, the time is unbounded. The search does not rely on fairness, so symmetry preserves its
+//! cycles and worst cases.
 //!
 //! | module | job |
 //! | --- | --- |
