@@ -42,7 +42,7 @@
 //!
 //! [`deployment`] combines them to run a protocol of your own, and adds a service and a client.
 //!
-//! Each other module is a service and its client:
+//! Each of the remaining modules provides a service and its client:
 //!
 //! * [`key_value`] is a key-value store on Raft or Multi-Paxos.
 //! * [`ledger`] keeps sharded accounts, using two-phase or three-phase commit.

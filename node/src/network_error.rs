@@ -16,7 +16,7 @@ pub enum Error {
     /// An I/O operation on a socket failed.
     #[error("{0}")]
     Network(io::Error),
-    /// The address is reachable from other machines, but remote access is not allowed.
+    /// The listen address is reachable from other machines, but remote access is not allowed.
     #[error(
         "{address} can be reached from other machines, but traffic is neither encrypted nor \
          authenticated: listen on 127.0.0.1, require TLS, or set allow-remote = true on a trusted \
@@ -44,7 +44,8 @@ pub enum Error {
     /// The send queue is full.
     #[error("the send queue is full")]
     Full,
-    /// The clients' memory budget was exceeded, and this client was the slowest.
+    /// The buffers for clients exceeded their memory budget, so the node disconnected this client,
+    /// which was the slowest.
     #[error(
         "the client buffers are full, and this client is the slowest: read responses sooner, or \
          raise `bytes` in [clients]"
@@ -86,12 +87,12 @@ pub enum Error {
          addresses belong to one cluster"
     )]
     OtherCluster {
-        /// The cluster of the other side.
+        /// The other side's cluster name.
         found: String,
-        /// The cluster of this side.
+        /// This side's cluster name.
         expected: String,
     },
-    /// The other side runs another protocol.
+    /// The other side runs a different protocol.
     #[error(
         "protocol mismatch: received {found:?}, expected {expected:?}; check that all addresses \
          belong to one cluster"
@@ -102,7 +103,8 @@ pub enum Error {
         /// The protocol of this side.
         expected: String,
     },
-    /// The two sides know different store incarnations for a node.
+    /// The two sides have recorded different store ids (incarnations) for the same node, for
+    /// example because its disk was replaced.
     #[error(
         "node {} previously had a different store: if its disk was replaced, leave the node out, \
          because it could help elect a leader that lacks acknowledged writes (with Raft, run \
@@ -111,10 +113,11 @@ pub enum Error {
         .node.0
     )]
     OtherDisk {
-        /// The node.
+        /// The node whose store id differs.
         node: ProcessId,
     },
-    /// A node's store incarnations differ from those that the client expects for its cluster.
+    /// A node reports different store ids (incarnations) than the client expects, so it belongs to
+    /// another cluster with the same name.
     #[error(
         "{WRONG_STORE}node {} belongs to another cluster of the same name. If it was started on an \
          empty directory, stop it and run `quorate member replace {}`. If the whole cluster was \
@@ -126,7 +129,7 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
-    /// The settings of the two nodes are unsafe together.
+    /// The two nodes' settings differ in a way that is unsafe.
     #[error("unsafe difference from the settings of node {}: {why}", .node.0)]
     OtherSettings {
         /// The other node.
@@ -134,18 +137,18 @@ pub enum Error {
         /// The difference, and how to resolve it.
         why: String,
     },
-    /// The other side belongs to a cluster with another number of nodes.
+    /// The two sides disagree on the number of nodes in the cluster.
     #[error(
         "the peer's cluster has {found} nodes, not {expected}: use the same cluster file on all \
          nodes"
     )]
     OtherSize {
-        /// The number of nodes that the other side knows.
+        /// The number of nodes according to the other side.
         found: usize,
-        /// The number of nodes that this side knows.
+        /// The number of nodes according to this side.
         expected: usize,
     },
-    /// The other side is a new node.
+    /// The other side is a new node that is still waiting for the rest of its cluster.
     #[error("the node is new and is waiting for the rest of its cluster: start all nodes")]
     New,
     /// The other side is a new node that has not completed a handshake with one of its peers.
@@ -153,7 +156,7 @@ pub enum Error {
     NotMet {
         /// The peer.
         peer: ProcessId,
-        /// The reason.
+        /// The reason why the handshake has not completed.
         why: String,
     },
     /// The node is not a known peer.
@@ -168,7 +171,7 @@ pub enum Error {
         /// The removed node.
         node: ProcessId,
     },
-    /// The other side runs a program that does not support membership changes.
+    /// The other side runs an older version that does not support membership changes.
     #[error("node {} runs a version that cannot change members: upgrade it", .node.0)]
     OutdatedProgram {
         /// The node.
@@ -179,21 +182,21 @@ pub enum Error {
     OtherNode {
         /// The node that answered; `None` for a client.
         found: Option<ProcessId>,
-        /// The node that was called.
+        /// The node that was dialled.
         expected: ProcessId,
     },
     /// There are too many connections.
     #[error("there are {max} connections already: no connection slot is free")]
     TooManyConnections {
-        /// The highest number of connections.
+        /// The maximum number of connections.
         max: usize,
     },
-    /// One identity has used up its quota of connections.
+    /// A client identity has reached its connection limit.
     #[error("{identity} has {max} connections already: raise `connections` in [clients]")]
     TooManyOfIdentity {
         /// The holder of the certificate.
         identity: String,
-        /// The highest number of connections of one identity.
+        /// The maximum number of connections per identity.
         max: usize,
     },
     /// One side has refused the other's credentials. A retry would be refused too.
@@ -202,10 +205,10 @@ pub enum Error {
         /// The cause.
         why: String,
     },
-    /// The node's disk has stopped finishing writes.
+    /// Writes to the node's disk no longer complete.
     #[error("its disk is hung: no write has finished for {seconds} s")]
     HungDisk {
-        /// The time for which the oldest write has waited.
+        /// How long the oldest unfinished write has been waiting.
         seconds: u64,
     },
     /// The other side refused the handshake.
@@ -222,7 +225,7 @@ impl Error {
         Self::Denied { why }
     }
 
-    /// The error for a refusal that a node has sent.
+    /// Converts a node's reason for refusing a connection into `Denied` or `Refused`.
     pub(crate) fn refusal(why: String) -> Self {
         match why.strip_prefix(DENIED) {
             Some(why) => Self::denied(why),

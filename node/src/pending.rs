@@ -1,8 +1,8 @@
 //! Admission control and queues for clients' pending requests.
 //!
-//! A protocol with a timer for each request retransmits the messages of slow requests, so an
-//! overloaded node would do more and more work for each request. Services therefore limit their
-//! concurrent requests with a [`Window`], and queue the others outside the protocol.
+//! Some protocols keep a retransmission timer for each request. Under overload, requests slow down
+//! and trigger retransmissions, which add even more load. Services therefore limit the number of
+//! concurrent requests with a [`Window`], and queue the rest outside the protocol.
 //!
 //! Requests that need the same nodes share a *lane*, which has its own queue and windows. An
 //! accepted request waits in that queue until the lane can start it. A failed node therefore delays
@@ -20,23 +20,25 @@ use crate::storage::DiskSpace;
 use crate::transport::Caller;
 use crate::window::{ACCEPTED, Arrival, STARTED, Window, count_shed};
 
-/// The most requests that may be pending at a node, over all lanes.
+/// The maximum number of pending requests at a node, across all lanes.
 const PENDING_MAX: Tunable = Tunable::new("pending requests", 1 << 8, 1 << 16);
 /// The size of pending requests, in bytes, at which a node refuses further writes. A peer's outbox
 /// must hold several times this much, or retransmissions would crowd out responses.
 const PENDING_BYTES_MAX: Tunable = Tunable::new("bytes of pending requests", 1 << 20, 16 << 20);
-/// The time after which a queued request is refused, unless its lane's window is still growing.
+/// How long a request may be queued before it is refused. The wait restarts whenever the lane's
+/// `started_window` grows to a new peak.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 /// Above this number of lanes, the lanes that have been idle for [`WAIT_MAX`] are dropped.
 const LANES_MAX: usize = 64;
 
 /// The error message for a request that is refused because of these limits.
 pub(crate) const FULL: &str = "the node is overloaded with pending requests: try again later";
-/// The error message for a write that is refused because of the node's disk.
+/// The error message for a write that is refused because the node is low on disk space.
 pub(crate) const DISK_NEARLY_FULL: &str =
     "the node's disk is nearly full: free some space to resume writes";
 
-/// The pending requests `R` of a node's clients. Their number and latency are metrics of the node.
+/// The client requests that a node has accepted but not answered yet. Their count and latency are
+/// exported as metrics.
 #[derive_where(Debug)]
 pub(crate) struct PendingRequests<R> {
     #[derive_where(skip)]
@@ -44,7 +46,7 @@ pub(crate) struct PendingRequests<R> {
     /// The requests submitted to the process, by ticket.
     started: HashMap<u64, Started>,
     queued: usize,
-    /// The number of requests that were ever accepted.
+    /// The total number of requests accepted so far.
     accepted: u64,
     /// The total size of the names and values in all pending requests.
     bytes: usize,
@@ -68,7 +70,7 @@ struct Lane<R> {
 #[derive(Debug)]
 struct Accepted {
     caller: Caller,
-    /// The order of acceptance across all lanes.
+    /// The request's sequence number, assigned in order of acceptance across all lanes.
     number: u64,
     arrival: Arrival,
     bytes: usize,
@@ -79,9 +81,9 @@ struct Started {
     accepted: Accepted,
     lane: u64,
     arrival: Arrival,
-    /// The start of the latency that is reported to `accepted_window`: the request's arrival or the
-    /// lane's `peak`, whichever is later. Time spent in the queue while `started_window` is still
-    /// growing does not indicate overload, so it is not counted.
+    /// The time from which `accepted_window` measures this request's latency: its arrival or the
+    /// lane's `peak`, whichever is later. This excludes time spent in the queue while
+    /// `started_window` was still growing, which does not indicate overload.
     loaded: Arrival,
 }
 
@@ -125,8 +127,8 @@ impl<R> PendingRequests<R> {
         self.bytes
     }
 
-    /// Whether the node refuses another request. The byte limit applies only to writes, because
-    /// reads are small.
+    /// Whether the node must refuse a new request in `lane`. The byte limit applies only to writes,
+    /// because reads are small.
     pub(crate) fn refuses(&self, lane: u64, is_write: bool) -> bool {
         let is_full = |lane: &Lane<R>| !lane.accepted_window.has_room(lane.len());
         let refuses = self.lanes.get(&lane).is_some_and(is_full)
@@ -158,8 +160,8 @@ impl<R> PendingRequests<R> {
         self.bytes += bytes;
     }
 
-    /// Takes the requests that may start, oldest first, each with a new ticket. Requests that have
-    /// waited for too long get the answer `full` instead.
+    /// Dequeues the requests that may start, oldest first, and gives each a ticket to identify it.
+    /// Requests that have waited too long are refused instead, with `full` as the response.
     pub(crate) fn start(
         &mut self,
         mut next_ticket: impl FnMut() -> u64,
@@ -201,7 +203,7 @@ impl<R> PendingRequests<R> {
         requests.into_iter().map(with_ticket).collect()
     }
 
-    /// Answers a request, if it has started and is pending.
+    /// Answers the started request with this ticket. Does nothing if the ticket is unknown.
     pub(crate) fn answer(&mut self, ticket: u64, answer: impl Serialize) {
         let Some(started) = self.started.remove(&ticket) else {
             return;

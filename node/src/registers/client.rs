@@ -19,7 +19,7 @@ use quorate::protocol::ProcessId;
 /// The initial timeout of one attempt, after which the client tries another node.
 const TURN: Duration = Duration::from_secs(2);
 
-/// A client of registers.
+/// A client for write-once registers.
 #[derive(Debug)]
 pub struct Client {
     calls: Calls<Answer>,
@@ -29,8 +29,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client of the named cluster. `nodes` are in the order of their ids. `patience` is
-    /// the total timeout of each request, including retries.
+    /// Creates a client for the named cluster. `nodes` lists the addresses in order of node id.
+    /// `patience` is the total timeout of each request, including retries.
     ///
     /// # Panics
     ///
@@ -50,7 +50,7 @@ impl Client {
         }
     }
 
-    /// Connects with these credentials, or in plain text if there are none.
+    /// Sets the TLS credentials. With `None`, the client connects in plain text.
     #[must_use]
     pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
         self.calls = self.calls.with_tls(tls);
@@ -74,7 +74,7 @@ impl Client {
         }
     }
 
-    /// The value of a register, which never changes; `None` if it has none yet.
+    /// Reads a register. Returns `None` if it has no value yet. Once set, the value never changes.
     ///
     /// # Errors
     ///

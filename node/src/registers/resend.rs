@@ -1,7 +1,7 @@
-//! A retransmission timeout that adapts to the measured duration of decrees.
+//! A retransmission timeout that adapts to how long decrees (Paxos instances) take.
 //!
-//! Every node proposes, so a node's own concurrency limit cannot keep its peers from being
-//! overloaded. With a fixed timeout, the node would resend messages that are merely queued, which
+//! Every node is a proposer, so a node's peers can be overloaded even if it limits its own
+//! requests. With a fixed timeout, the node would resend messages that are merely queued, which
 //! would lengthen the queues further.
 
 use std::time::{Duration, Instant};
@@ -34,10 +34,11 @@ impl ResendTimeout {
         }
     }
 
-    /// Returns the resend timeout, and starts measuring this register's decree unless another is
-    /// being measured. The timeout is three times the latest measurement. Large values take longer,
-    /// so it is at least `least`, plus `least` for each MiB of pending requests. It never exceeds
-    /// [`Self::longest`].
+    /// Returns the resend timeout, and starts timing this register's decree unless another is
+    /// already being timed.
+    ///
+    /// The timeout is three times the latest measurement. Because large values take longer, it is
+    /// at least `least * (1 + MiB of pending requests)`. It never exceeds [`Self::longest`].
     pub(super) fn stretch(
         &mut self,
         name: &Name,

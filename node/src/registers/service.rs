@@ -20,7 +20,7 @@ use quorate::registers::{Message, Register, Registers, State, Timer};
 use quorate::replication::{self, Output, Request};
 use quorate::timing::{PaxosTimeouts, Timeouts};
 
-/// The name of the protocol in the handshakes of nodes and clients.
+/// The protocol name that nodes and clients exchange in handshakes.
 pub const PROTOCOL: &str = "paxos registers";
 
 /// The maximum size of a register's name, in bytes.
@@ -28,7 +28,7 @@ pub const NAME_MAX: usize = 1 << 10;
 /// The maximum size of a value, in bytes.
 pub const VALUE_MAX: usize = 1 << 20;
 
-/// A request of a client, to any node.
+/// A client's request. Any node can serve it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
     /// Writes a register, unless it already has a value. Answered by [`Answer::Holds`].
@@ -47,7 +47,7 @@ pub enum Operation {
 /// A node's answer to a client.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Answer {
-    /// The value of the register, which never changes; `None` if it has none yet.
+    /// The register's value, or `None` if it has none yet. Once set, the value never changes.
     Holds(Option<Bytes>),
     /// The node's status.
     Status(Status),
@@ -68,7 +68,7 @@ pub struct Status {
     pub open: u64,
     /// The number of pending requests.
     pub waiting: u64,
-    /// Whether the node's disk is nearly full. Then it accepts no writes.
+    /// Whether the node's disk is nearly full, in which case the node refuses writes.
     pub is_disk_low: bool,
 }
 
@@ -140,8 +140,8 @@ impl Service {
     }
 }
 
-/// The lane of an operation is the number of round trips that it needs: none for a chosen register,
-/// otherwise one for a read and two for a write.
+/// Chooses an operation's queue (lane) by the number of round trips that it needs: none if the
+/// register's value is known to be chosen, otherwise one for a read and two for a write.
 fn lane(state: &State<Name, Bytes>, operation: &Operation) -> u64 {
     let is_chosen = |name: &Name| matches!(state.get(name), Some(Register::Chosen(_)));
     match operation {
@@ -212,7 +212,7 @@ impl<R: Rules + 'static> runtime::Service<Registers<Name, Bytes, R>> for Service
         self.pending.answer(ticket, Answer::Holds(value));
     }
 
-    /// The records have the same encoding and meaning as in version 1.
+    /// Version 1 records need no conversion, because their encoding and meaning are unchanged.
     fn migrate(
         &self,
         log: Version1Log,

@@ -22,13 +22,12 @@ pub struct Client<O: Objects> {
 }
 
 impl<O: Objects> Client<O> {
-    /// Creates a client of the named cluster and protocol, which sends its reads and writes to
-    /// `node`. `nodes` are in the order of their ids. `patience` is the total timeout of each
-    /// request.
+    /// Creates a client that sends all its reads and writes to `node`. `nodes` lists the cluster's
+    /// addresses in order of node id. `patience` is the total timeout of each request.
     ///
     /// # Panics
     ///
-    /// If there is no such node.
+    /// If `nodes` has no address for `node`.
     pub fn new(
         cluster: &str,
         protocol: &str,
@@ -45,7 +44,7 @@ impl<O: Objects> Client<O> {
         }
     }
 
-    /// Connects with these credentials, or in plain text if there are none.
+    /// Sets the TLS credentials. With `None`, the client connects in plain text.
     #[must_use]
     pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
         self.calls = self.calls.with_tls(tls);
@@ -61,8 +60,8 @@ impl<O: Objects> Client<O> {
     ///
     /// # Errors
     ///
-    /// If the node does not respond in time. A write that was sent is not repeated: it might take
-    /// effect twice.
+    /// If the request is refused, or the node does not respond in time. An unanswered write is not
+    /// retried, because it might take effect twice.
     pub async fn write(&self, name: String, write: O::Write) -> Result<(), CallError> {
         let operation = replication::Operation::Write(write);
         match self.request(name, operation).await? {
@@ -75,7 +74,7 @@ impl<O: Objects> Client<O> {
     ///
     /// # Errors
     ///
-    /// If the node does not respond in time.
+    /// If the request is refused, or the node does not respond in time.
     pub async fn read(&self, name: String) -> Result<O::Value, CallError> {
         match self.request(name, replication::Operation::Read).await {
             Ok(Response::Value(value)) => Ok(value),
@@ -105,7 +104,7 @@ impl<O: Objects> Client<O> {
         }
     }
 
-    /// Connects to the client's node, and waits for a first response.
+    /// Connects to the client's node, and waits until it answers a status request.
     ///
     /// # Errors
     ///

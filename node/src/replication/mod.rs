@@ -1,7 +1,7 @@
 //! The service and the client of [replicated objects](quorate::replication).
 //!
-//! All these protocols take the same requests, so one [`Service`] serves them all, for any kind of
-//! [`Objects`].
+//! All replication protocols take the same requests, so one [`Service`] works with any of them, and
+//! with any kind of [`Objects`].
 //!
 //! A [`Client`] always uses the same node. The consistency guarantees assume such a sticky client,
 //! because another node may not yet have the writes that the client has seen

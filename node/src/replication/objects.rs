@@ -65,8 +65,8 @@ impl Objects for Sets {
 /// An upper bound on the overhead of one added element, in bytes: its tag and length prefixes.
 const ADDITION: usize = 32;
 
-/// Whether a merged set stays within [`VALUE_MAX`] after this request. The limit exists because a
-/// replica sends its whole set in one message. Reads and removals are always allowed.
+/// Whether a state-based CRDT set would stay within [`VALUE_MAX`] after this request. The limit
+/// exists because a replica sends its whole set in one message. Reads and removals always pass.
 pub fn set_has_room(
     state: &State<String, ObservedRemoveSet<Bytes>>,
     request: &Request<String, SetWrite<Bytes>>,

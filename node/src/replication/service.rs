@@ -61,7 +61,7 @@ pub enum Answer<T> {
     Done(Response<T>),
     /// The node's status.
     Status(Status),
-    /// A name, a value or a set would be too long. The request has no effect.
+    /// A name or a value is too long, or a set would grow too large. The request has no effect.
     TooLong,
     /// Too many requests are pending. This one has no effect.
     Full,
@@ -74,15 +74,15 @@ pub enum Answer<T> {
 pub struct Status {
     /// The number of pending requests.
     pub pending: u64,
-    /// Whether the node's disk is nearly full. Then it accepts no writes.
+    /// Whether the node's disk is nearly full, in which case the node refuses writes.
     pub is_disk_low: bool,
 }
 
 /// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct ReplicationSettings {
-    /// The interval between retransmissions. A node of t-connected registers also stops waiting for
-    /// the centre after this time.
+    /// The interval between retransmissions. For t-connected registers, this is also how long a
+    /// node waits for the central node to respond.
     pub resend: Duration,
 }
 
@@ -104,14 +104,14 @@ impl From<ReplicationSettings> for ReplicationTimeouts {
 /// Decides whether a request keeps its object within a size limit, given the process's state.
 pub type Limit<S, W> = fn(&S, &Request<String, W>) -> bool;
 
-/// The number of tickets available to each run of a node.
+/// The number of tickets (request ids) that a node can issue between restarts.
 const TICKETS: u64 = 1 << 42;
 
 /// A node's service for replicated objects. `S` is the type of the protocol's state.
 #[derive_where(Debug)]
 pub struct Service<O: Objects, S> {
     timeouts: ReplicationTimeouts,
-    /// The tickets that this run has not used yet.
+    /// The tickets that remain available until the next restart.
     tickets: Range<Ticket>,
     #[derive_where(skip)]
     has_room: Limit<S, O::Write>,
@@ -122,8 +122,9 @@ pub struct Service<O: Objects, S> {
 }
 
 impl<O: Objects, S> Service<O, S> {
-    /// Creates the service. `opened` must be [`Store::opened`](crate::storage::Store::opened), so
-    /// that this run's tickets exceed those of all earlier runs, as the protocols require.
+    /// Creates the service. `opened` must come from
+    /// [`Store::opened`](crate::storage::Store::opened), so that tickets (request ids) keep
+    /// increasing across restarts, as the protocols require.
     pub fn new(settings: ReplicationSettings, opened: u64) -> Self {
         let first = opened.saturating_mul(TICKETS);
         Self {
@@ -168,7 +169,7 @@ impl<O: Objects, S> Service<O, S> {
 /// therefore differ from the original.
 fn position(message: &dyn Any) -> Option<u64> {
     match message.downcast_ref::<primary_backup::Message<String, Bytes>>()? {
-        // A link carries either `Forward` or `Replicate` messages, so their numbers cannot collide.
+        // No link carries both `Forward` and `Replicate` messages, so their numbers cannot collide.
         primary_backup::Message::Forward { request, .. } => Some(request.ticket),
         primary_backup::Message::Replicate { write, .. } => Some(write.written.number),
         _ => None,
@@ -236,7 +237,7 @@ where
         (!self.pending.disk.is_exhausted()).then_some(message)
     }
 
-    /// Submits one request at a time, because the size limit depends on the effects of earlier
+    /// Submits one request at a time, because the size check must see the effects of all earlier
     /// requests.
     fn submit(&mut self, state: &P::State) -> Vec<Request<String, O::Write>> {
         while let Some(request) = self.next_request() {

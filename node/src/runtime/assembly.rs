@@ -13,7 +13,7 @@ use crate::storage::{Disks, FixedSettings, Store};
 use crate::tls::Tls;
 use crate::transport::{Address, Agreement, Checks, Hello, Peers, Speaker};
 
-/// The identity, disk and network of a node that does not run yet.
+/// The parts from which a node is built: its identity, store and network configuration.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Site {
@@ -29,9 +29,9 @@ pub struct Site {
     pub store: Store,
     /// The node's listener.
     pub listener: Listener,
-    /// The store incarnations of the initial nodes. If this is empty, the node reads them from its
-    /// store. A new node then waits until it has been [introduced](crate::transport::introduce) to
-    /// all others.
+    /// The store id (incarnation) of each initial node, used to detect a replaced disk. If this is
+    /// empty, the node reads the ids from its store. A new node has none recorded yet, so it waits
+    /// until it has been [introduced](crate::transport::introduce) to all its peers.
     pub disks: Disks,
     /// The settings that are recorded in the store, and must be the same at every start.
     pub fixed: FixedSettings,
@@ -81,11 +81,12 @@ impl Site {
         }
     }
 
-    /// Builds a node of a cluster whose members are fixed.
+    /// Builds a node for a cluster with a fixed membership.
     ///
     /// # Errors
     ///
-    /// If the store fails, is not the one in [`Site::disks`], or has recorded different settings.
+    /// If the store fails, does not match this node's entry in [`Site::disks`], or has recorded
+    /// different settings.
     pub async fn assemble<P: Protocol, S: Service<P>>(
         self,
         protocol: P,
@@ -102,8 +103,8 @@ impl Site {
         protocol: P,
         service: S,
     ) -> Result<Assembly<P, S>, Error> {
-        // The settings are stored only after the introduction, so the operator can correct them
-        // until then.
+        // Store the settings only now, so that the operator can still correct them while a new node
+        // is waiting for its peers.
         self.store.keep_settings(&self.fixed)?;
         let (hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
         let node = Node {
@@ -120,7 +121,7 @@ impl Site {
         Ok(Assembly { node, checks })
     }
 
-    /// The store incarnations of the initial nodes. This node must be one of them.
+    /// Returns the store ids (incarnations) of the initial nodes, which must include this node.
     pub(crate) async fn first_disks(&self) -> Result<Disks, Error> {
         if !self.disks.is_empty() {
             self.store.keep_disks(self.me, &self.disks)?;
@@ -156,7 +157,7 @@ impl Site {
 }
 
 impl<P: Protocol, S: Service<P>> Assembly<P, S> {
-    /// The node's view of the members. `None` if they are fixed.
+    /// The node's view of the cluster's members, or `None` if the membership is fixed.
     pub fn members(&self) -> Option<&Peers> {
         self.checks.members.as_ref()
     }
@@ -183,8 +184,8 @@ impl<P: Protocol, S: Service<P>> Assembly<P, S> {
     ///
     /// # Errors
     ///
-    /// If the disk fails, the store is damaged or removed, or a peer knows a different store for
-    /// this node.
+    /// If the disk fails, the store is damaged or removed, or a peer has recorded a different store
+    /// id for this node.
     pub async fn run(self, stop: CancellationToken, readiness: &Readiness) -> Result<(), Error> {
         self.node.run_with(stop, readiness, self.checks).await
     }

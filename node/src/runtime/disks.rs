@@ -1,4 +1,5 @@
-//! Finds the incarnations of all nodes' stores before a node runs.
+//! Finds the id (incarnation) of every node's store at startup, so that a replaced disk can be
+//! detected.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +11,12 @@ use crate::tls::Tls;
 use crate::transport::{Address, Checks, Hello, Speaker, TransportSettings, introduce_with};
 use quorate::protocol::ProcessId;
 
-/// Returns the incarnations of all nodes' stores, as recorded in `store`. A new node first learns
-/// them from its peers, which must all be up.
+/// Returns the id (incarnation) of every node's store, as recorded in `store`. A new node first
+/// learns the ids from its peers, which must all be up.
 ///
 /// # Errors
 ///
-/// If the store fails, or belongs to a cluster with another number of nodes.
+/// If the store fails, or belongs to a cluster with a different number of nodes.
 pub async fn disks(
     store: &Store,
     me: ProcessId,
@@ -31,7 +32,7 @@ pub async fn disks(
 ///
 /// # Errors
 ///
-/// If the store fails, or belongs to a cluster with another number of nodes.
+/// If the store fails, or belongs to a cluster with a different number of nodes.
 pub async fn disks_with_tls(
     store: &Store,
     me: ProcessId,

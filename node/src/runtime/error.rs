@@ -25,7 +25,8 @@ pub enum Error {
     /// A setting is invalid.
     #[error(transparent)]
     Configuration(#[from] ConfigurationError),
-    /// A running peer knows a different store for this node, so this node may have lost its data.
+    /// A running peer has recorded a different store id (incarnation) for this node, so this node
+    /// may have lost its data.
     #[error(
         "node {} runs in a cluster of the same name, in which node {} has a different store",
         .peer.0,

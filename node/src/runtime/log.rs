@@ -5,12 +5,12 @@
 //! fills that position and replaces all earlier records. Later records are not rewritten. The space
 //! of the old ones is recycled in the background.
 //!
-//! A *snapshot* is a record that [sums up](DiskState::sums_up) the log. The service prepares it
-//! before the process writes it.
+//! A *snapshot* is a record that [summarises](DiskState::sums_up) the log. The service *prepares* a
+//! snapshot by having the node store its blob before the process writes the record.
 //!
-//! A *checkpoint* bounds a log that grows without a snapshot. The background thread reads and
-//! replays the earlier records, so memory holds up to three copies of the state meanwhile. An
-//! interrupted checkpoint starts again after a restart, and a snapshot cancels it.
+//! A *checkpoint* compacts a log that has grown too large without a snapshot. The background thread
+//! builds it by replaying the earlier records, so up to three copies of the state are in memory
+//! meanwhile. A checkpoint starts over after a restart, and is cancelled by a snapshot.
 
 use crate::environment::Levels;
 use crate::storage::{self, Batch, BlobId, Blobs};
@@ -26,7 +26,7 @@ pub(super) struct DiskLog<P: Protocol> {
     pub(super) batch: Batch,
     /// The blobs to which the log refers.
     pub(super) referred: Vec<BlobId>,
-    /// The snapshot that is being written in advance. It is kept until the process writes its
+    /// The snapshot that is being stored ahead of time, before the process writes the corresponding
     /// record.
     pub(super) prepared: Option<Prepared<RecordOf<P>>>,
     /// The checkpoint in progress. `None` while a snapshot is prepared, because the log allows only
@@ -36,9 +36,9 @@ pub(super) struct DiskLog<P: Protocol> {
 
 /// A checkpoint for which a log position is reserved.
 pub(super) struct Checkpoint {
-    /// The number of the batch with the reservation.
+    /// The sequence number of the batch that reserves the position.
     pub(super) reserved_by: u64,
-    /// The checkpoint's blob, which is started once the reservation is durable.
+    /// The checkpoint's blob. `None` until the reservation is durable.
     pub(super) blob: Option<BlobId>,
     /// The size of the log before the reservation, in bytes.
     pub(super) log_bytes: usize,
@@ -49,7 +49,7 @@ pub(super) struct Prepared<R> {
     record: R,
     /// The records that will fill the reserved positions. They reproduce the state after `record`.
     records: Vec<R>,
-    /// The blob of the snapshot among `records`.
+    /// The blob that stores the snapshot record in `records`.
     pub(super) blob: BlobId,
     /// The size of the log before the reservation, in bytes.
     pub(super) log_bytes: usize,
@@ -57,8 +57,8 @@ pub(super) struct Prepared<R> {
 
 impl<P: Protocol> DiskLog<P> {
     /// Starts storing a snapshot record that the process will write later. `durable` is the state
-    /// after that record. All records so far must already have been appended, and `log_bytes` must
-    /// include them.
+    /// after that record. All earlier records must already have been appended, and counted in
+    /// `log_bytes`, the size of the log.
     pub(super) fn prepare(
         &mut self,
         process: &Process<P>,

@@ -46,7 +46,7 @@ impl Metrics {
         }
     }
 
-    /// Copies the transport's counts.
+    /// Updates the metrics for sent and dropped messages from the transport's counters.
     pub(super) fn count_messages(&self, counters: &Counters) {
         for ((counter, gauge), count) in [
             (&self.messages_sent, &counters.sent),

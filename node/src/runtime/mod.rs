@@ -6,8 +6,8 @@
 //!
 //! Each iteration of the loop steps the process with the pending messages, requests, timeouts and
 //! durability reports. It then passes the new records to the [`Writer`](crate::storage::Writer) as
-//! one batch. Messages and outputs are held back until all earlier forced records are durable, by
-//! the same [`Driver`](quorate::protocol::Driver) that the models use.
+//! one batch. The [`Driver`](quorate::protocol::Driver), which the models also use, holds back
+//! messages and outputs until all earlier forced records are durable.
 //!
 //! The loop keeps running during a sync, and the batches that it produces meanwhile share the next
 //! sync (group commit). Each sync therefore covers more records as the load grows, and nothing
@@ -59,13 +59,13 @@ pub use trace::Trace;
 #[non_exhaustive]
 #[expect(missing_debug_implementations, reason = "protocols have none")]
 pub enum Inspection<'a, P: Protocol> {
-    /// The process starts with these contents of its disk.
+    /// The process is starting from this state, which was recovered from its disk.
     Recovered(&'a P::Durable),
     /// The node is passing this record to the log. The record is not durable yet.
     Written(&'a RecordOf<P>),
     /// The process has learned that this many further records are durable.
     Durable(usize),
-    /// Requests the resource usage of the service, and of the process in this state.
+    /// Asks the service to add its own resource usage, and that of the process state, to `Levels`.
     Levels(&'a P::State, &'a mut Levels),
 }
 
@@ -77,14 +77,15 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// Called once, before the process starts.
     fn starts(&mut self, _protocol: &P) {}
 
-    /// Handles a client's request. The response goes to `client`. The service queues any resulting
-    /// requests to the process until [`Service::submit`].
+    /// Handles a client's request. The response goes to `client`. If the process must act on the
+    /// request, the service queues it until the node calls [`Service::submit`].
     ///
-    /// With TLS, the client may have any role. The service must
+    /// With TLS, the client's role has not been checked yet. The service must
     /// [require](crate::transport::Caller::require) the role that the request needs.
     fn ask(&mut self, state: &P::State, client: &Arc<Outbox>, request: Self::Request);
 
-    /// How the transport treats the protocol's messages. Called once, after [`Service::starts`].
+    /// Returns the transport options for the protocol's messages. Called once, after
+    /// [`Service::starts`].
     fn wire(&self) -> Wire<P::Message> {
         Wire::default()
     }
@@ -98,9 +99,9 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// Called just before a message is delivered to the process.
     fn arrived(&mut self, _state: &P::State, _from: ProcessId, _message: &P::Message) {}
 
-    /// Whether a message may wait a few milliseconds, to share a packet with the next one to the
-    /// same peer. The order of messages stays the same. This suits messages for which no client
-    /// waits.
+    /// Whether a message may be delayed by a few milliseconds, to share a packet with the next
+    /// message to the same peer. Message order is preserved. Use this for messages that no client
+    /// is waiting on.
     fn may_wait(&self, _message: &P::Message) -> bool {
         false
     }
@@ -130,14 +131,14 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// Called when the record from [`Service::prepare`] is durable.
     fn prepared(&mut self) {}
 
-    /// Whether the node should [shrink](storage::Blobs::shrink) its files once the records so far
-    /// are durable. Called after each iteration of the event loop.
+    /// Whether the node should [shrink](storage::Blobs::shrink) its files once all records written
+    /// so far are durable. Called after each iteration of the event loop.
     fn requests_shrink(&mut self, _state: &P::State) -> bool {
         false
     }
 
-    /// The free space of the node's disk. The node postpones snapshots and checkpoints that do not
-    /// fit. The default has a reserve of 16 MiB. Called once, at the start.
+    /// Returns the monitor of free disk space. The node postpones snapshots and checkpoints that do
+    /// not fit, and by default tries to keep 16 MiB free. Called once, at startup.
     fn disk_space(&self) -> DiskSpace {
         DiskSpace::default()
     }
@@ -147,11 +148,11 @@ pub trait Service<P: Protocol>: Send + 'static {
         true
     }
 
-    /// Converts a log of record version 1 before the process starts.
+    /// Converts a log from version 1 of the record format. Called before the process starts.
     ///
     /// # Errors
     ///
-    /// If the log cannot be decoded. The default refuses every such log.
+    /// If the log cannot be decoded. The default implementation always returns an error.
     fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<P>>, storage::Error> {
         Err(log.refusal())
     }

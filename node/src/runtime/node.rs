@@ -21,21 +21,22 @@ use quorate::raft::ConfigurationError;
 pub struct NodeSettings {
     /// The transport's limits and timeouts.
     pub transport: TransportSettings,
-    /// The capacity of each of the two inboxes, for messages and for requests. The node stops
-    /// reading while an inbox is full.
+    /// The capacity of the message inbox, and also of the request inbox. The node stops reading
+    /// from the network into an inbox while it is full.
     pub inbox_max: usize,
-    /// The most items that one iteration of the event loop takes from each inbox.
+    /// The maximum number of items that one iteration of the event loop takes from each inbox.
     pub turn_max: usize,
-    /// The growth of the log, in bytes, that triggers a
-    /// [checkpoint](crate::storage::Blobs::checkpoint). The log may always grow by twice the size
-    /// of the last checkpoint. A snapshot resets the count.
+    /// How many bytes the log may grow before the node writes a
+    /// [checkpoint](crate::storage::Blobs::checkpoint). The effective limit is at least twice the
+    /// size of the last checkpoint. Growth is measured from the last checkpoint or snapshot.
     pub log_bytes_max: usize,
-    /// The longest time for which lazy records are buffered, so that they can share a sync with
-    /// later records. A crash loses them, which protocols must tolerate.
+    /// How long lazy records may be buffered in order to share a sync with later records. Protocols
+    /// must tolerate the loss of buffered records in a crash.
     pub lazy_max: Duration,
-    /// The maximum size of the records that wait for the disk, in bytes. Above this limit, the node
-    /// drops its peers' messages, because a majority with faster disks could otherwise fill its
-    /// memory. It still serves clients, whose pending requests have separate limits.
+    /// The maximum size of the records waiting to be written, in bytes. Above this limit, the node
+    /// drops its peers' messages. Otherwise a majority with faster disks could run ahead until the
+    /// backlog filled this node's memory. Clients are still served, because their pending requests
+    /// have separate limits.
     pub backlog_max: usize,
 }
 
@@ -107,7 +108,7 @@ where
         self.run_reporting(stop, &Readiness::default()).await
     }
 
-    /// Like [`Node::run`], and keeps `readiness` up to date.
+    /// Like [`Node::run`], but also keeps `readiness` up to date.
     ///
     /// # Errors
     ///
@@ -120,9 +121,9 @@ where
         self.run_with_peers(stop, readiness, None, None).await
     }
 
-    /// Like [`Node::run_reporting`]. If there are `peers`, the node connects to the members in
-    /// their roster instead of [`Node::peers`], and stores the roster whenever it changes. With
-    /// `tls`, the node authenticates its peers and clients.
+    /// Like [`Node::run_reporting`], but supports membership changes and TLS. If `peers` is given,
+    /// the node connects to the members in its roster instead of [`Node::peers`], and stores the
+    /// roster whenever it changes. If `tls` is given, the node authenticates its peers and clients.
     ///
     /// # Errors
     ///
@@ -158,8 +159,8 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
             result = turns::run(self.boxed(), stop, readiness, checks) => result,
         };
         readiness.set(false);
-        // Prefer the error of the integrity check, which names the cause. After one thread has
-        // found damage, the others see only that the engine has stopped.
+        // Prefer the integrity check's error, which names the root cause. After one thread has
+        // found damage, the others see only that the storage engine has stopped.
         result.map_err(|error| integrity.check().err().map_or(error, Error::from))
     }
 
@@ -178,7 +179,7 @@ impl<P: Protocol, S: Service<P>, L: Accept> Node<P, S, L> {
     }
 }
 
-/// Waits until the store is damaged, or a peer knows a different store for this node.
+/// Waits until the store is damaged, or a peer reports a different store id for this node.
 fn failure(node: ProcessId, members: Option<Peers>, store: Integrity) -> BoxFuture<'static, Error> {
     let contradiction = async move {
         match members {

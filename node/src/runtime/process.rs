@@ -8,7 +8,7 @@ use smallvec::SmallVec;
 
 use super::Timers;
 
-/// The host of a process: carries out its sends and outputs, and chooses how long its timers run.
+/// The environment of a process. It sends messages, delivers outputs and chooses timer durations.
 pub trait Host<P: Protocol> {
     /// Sends a message to another process. The message may be lost.
     fn send(&mut self, to: ProcessId, message: P::Message);
@@ -31,7 +31,7 @@ pub trait Host<P: Protocol> {
     /// for them are released.
     fn durable(&mut self, count: usize);
 
-    /// Whether [`Host::step`] is called.
+    /// Whether [`Host::step`] should be called for each step.
     fn watches(&self) -> bool;
 }
 
@@ -75,13 +75,13 @@ pub struct Process<P: Protocol> {
 /// The result of [`Process::give`].
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Given {
-    /// The number of new records. They become durable with this write.
+    /// The number of records newly passed to the log. They are durable once the write completes.
     pub records: usize,
     /// Whether the log was replaced.
     pub replaced: bool,
 }
 
-/// A host with a clock.
+/// Combines a host with the process's timers to implement `Outside` for the driver.
 struct Clocked<'a, P: Protocol, H> {
     host: &'a mut H,
     timers: &'a mut Timers<P::Timer>,
@@ -229,8 +229,8 @@ impl<P: Protocol> Process<P> {
         self.pending() > self.given
     }
 
-    /// Whether the log should be written now: an unwritten record is forced, or an effect waits for
-    /// it.
+    /// Whether the log should be written now, because some unwritten record is forced or is holding
+    /// back an effect.
     pub fn is_log_awaited(&self) -> bool {
         let mut records = self.driver.hold_back.pending().skip(self.given);
         records.any(|pending| pending.forced || !pending.releases.is_empty())
