@@ -72,19 +72,19 @@ pub trait Outside<P: Protocol> {
     /// Stops a timer.
     fn cancel_timer(&mut self, timer: P::Timer);
 
-    /// Called for each record that becomes durable, oldest first, before the effects that waited
-    /// for the record are released.
+    /// Called for each record that becomes durable, oldest first, before the driver releases the
+    /// effects that were waiting for it.
     fn record_durable(&mut self, _record: RecordOf<P>) {}
 
-    /// Whether [`Outside::look`] and [`Outside::admits`] are called for each step.
+    /// Whether the driver should call [`Outside::look`] and [`Outside::admits`] in each step.
     fn looks(&self) -> bool {
         false
     }
 
-    /// Inspects a step, before any of its effects enters the queue.
+    /// Inspects a step, before any of its effects enters the hold-back queue.
     fn look(&mut self, _input: &Input<P>, _state: &P::State, _effects: &[Effect<P>]) {}
 
-    /// Whether an effect may enter the queue. If not, the driver drops the effect.
+    /// Whether an effect may enter the hold-back queue. If not, the driver drops the effect.
     fn admits(&mut self, _queue: &HoldBack<P>, _effect: &Effect<P>) -> bool {
         true
     }
@@ -107,7 +107,8 @@ impl<P: Protocol> Driver<P> {
         driver
     }
 
-    /// Steps the process with an input, and then with each durability report that is released.
+    /// Steps the process with `input`. If the process requests a durability report while no record
+    /// is pending, this also delivers the report, in a further step.
     #[inline(always)]
     pub fn step(
         &mut self,
@@ -122,7 +123,7 @@ impl<P: Protocol> Driver<P> {
     }
 
     /// Reports that the `count` oldest pending records are durable. Carries out the effects that
-    /// waited for them, and then steps the process with the released durability reports.
+    /// waited for them, and then delivers any `Input::Durable` that the process requested for them.
     ///
     /// # Panics
     ///
@@ -141,7 +142,8 @@ impl<P: Protocol> Driver<P> {
         };
         for mut pending in self.hold_back.durable(count) {
             releasing.outside.record_durable(pending.record);
-            // Most records release one effect, and `pop` moves it fewer times than an iterator.
+            // Use `pop`, which copies an effect fewer times than an iterator does. Reversing is
+            // cheap, because most records release only one effect.
             pending.releases.reverse();
             while let Some(release) = pending.releases.pop() {
                 release.carry_out(&mut releasing);
@@ -159,7 +161,7 @@ impl<P: Protocol> Driver<P> {
         }
     }
 
-    /// The records that are not durable, oldest first.
+    /// The records that are not durable yet, oldest first.
     pub fn pending(&self) -> impl ExactSizeIterator<Item = &RecordOf<P>> {
         self.hold_back.pending().map(|pending| &pending.record)
     }
@@ -208,7 +210,7 @@ impl<P: Protocol> Driver<P> {
     }
 }
 
-/// The positions of released durability reports, in delivery order. There is rarely more than one.
+/// The positions to deliver as `Input::Durable`, in order. There is rarely more than one.
 type Reports = SmallVec<[u64; 1]>;
 
 /// Carries out released effects, and collects the durability reports.

@@ -24,8 +24,8 @@ pub enum Release<P: Protocol + ?Sized> {
     },
     /// Emit this output to the application.
     Emit(P::Output),
-    /// Step the process with [`Input::Durable`](super::Input::Durable) of this position, after
-    /// everything else that was released with it.
+    /// Deliver [`Input::Durable`](super::Input::Durable) with this position to the process, after
+    /// all other effects that are released at the same time.
     Durable(u64),
 }
 
@@ -35,8 +35,8 @@ pub trait CarryOut<P: Protocol + ?Sized> {
     fn send(&mut self, to: ProcessId, message: P::Message);
     /// Emits an output to the application.
     fn emit(&mut self, output: P::Output);
-    /// Steps the process with [`Input::Durable`](super::Input::Durable) of this position, after
-    /// everything else that is carried out with it.
+    /// Delivers [`Input::Durable`](super::Input::Durable) with this position to the process, after
+    /// all other effects that are released at the same time.
     fn report_durable(&mut self, position: u64);
     /// Starts or restarts a timer.
     fn set_timer(&mut self, timer: P::Timer);
@@ -74,15 +74,15 @@ impl<P: Protocol + ?Sized> CarryOut<P> for Vec<Release<P>> {
     fn cancel_timer(&mut self, _: P::Timer) {}
 }
 
-/// A record that is not known to be durable.
+/// A record that is not yet known to be durable.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 pub struct Pending<P: Protocol + ?Sized> {
-    /// The record: it is being written, or is still to be written.
+    /// The record, which is being written or is waiting to be written.
     pub record: RecordOf<P>,
-    /// Whether later sends and outputs wait for it.
+    /// Whether later messages and outputs must wait until the record is durable.
     pub forced: bool,
-    /// The releases that wait for this record, in order.
+    /// The effects to release once the record is durable, in order.
     pub releases: SmallVec<[Release<P>; 1]>,
 }
 
@@ -98,7 +98,7 @@ pub struct HoldBack<P: Protocol + ?Sized> {
 }
 
 impl<P: Protocol + ?Sized> HoldBack<P> {
-    /// An empty queue: everything written so far is durable.
+    /// Creates an empty queue.
     pub fn new() -> Self {
         Self::default()
     }
@@ -156,7 +156,7 @@ impl<P: Protocol + ?Sized> HoldBack<P> {
         });
     }
 
-    /// The last forced record that is pending: sends and outputs wait for it.
+    /// The newest pending forced record, which new messages and outputs must wait for.
     #[inline]
     fn last_forced(&mut self) -> Option<&mut Pending<P>> {
         let place = (0..self.pending.len()).rfind(|place| self.pending[*place].forced)?;

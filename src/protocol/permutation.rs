@@ -32,7 +32,7 @@ impl Permutation {
         Self(to)
     }
 
-    /// The image of `process`. An id outside the permutation's range maps to itself.
+    /// The id that `process` maps to. An id outside the permutation's range maps to itself.
     pub fn of(&self, process: ProcessId) -> ProcessId {
         let to = self.0.get(process.index());
         to.copied().unwrap_or(process)
@@ -51,9 +51,9 @@ impl Permutation {
 
 /// Data that may contain process ids.
 ///
-/// `#[derive(Permute)]` permutes each field. It cannot detect numbers or orderings that are derived
-/// from ids. A checker that relies on it must therefore verify that a state and its permutation
-/// have corresponding transitions.
+/// `#[derive(Permute)]` permutes each field, but cannot detect numbers or orderings that are
+/// computed from ids. A checker that uses this trait for symmetry reduction must therefore verify
+/// that a state and its permutation have corresponding transitions.
 ///
 /// ```
 /// use quorate::protocol::{Permutation, Permute, ProcessId, ProcessSet};
@@ -73,7 +73,7 @@ impl Permutation {
 /// assert_eq!(others.permuted(&permutation.inverse()), ballots);
 /// ```
 pub trait Permute {
-    /// Returns a copy in which each id is replaced by its image.
+    /// Returns a copy with `permutation` applied to every process id.
     #[must_use]
     fn permuted(&self, permutation: &Permutation) -> Self;
 }
@@ -194,7 +194,7 @@ impl<T> IndexMut<ProcessId> for PerProcess<T> {
     }
 }
 
-/// Permutes each value, and moves it to the image of its process.
+/// Permutes each value, and moves the value of process `p` to `permutation.of(p)`.
 impl<T: Permute> Permute for PerProcess<T> {
     fn permuted(&self, permutation: &Permutation) -> Self {
         let from = permutation.inverse();

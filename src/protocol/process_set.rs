@@ -34,7 +34,7 @@ impl ProcessSet {
         }
     }
 
-    /// Whether the set has this process.
+    /// Whether the set contains `process`.
     #[inline]
     pub fn contains(self, process: ProcessId) -> bool {
         process.index() < Self::PROCESSES_MAX && self.0 >> process.0 & 1 == 1
@@ -66,7 +66,7 @@ impl ProcessSet {
         Self(self.0 | other.0)
     }
 
-    /// The difference of two sets.
+    /// The processes that are in `self` but not in `other`.
     #[must_use]
     #[inline]
     pub fn without(self, other: Self) -> Self {

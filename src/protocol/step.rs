@@ -1,5 +1,4 @@
-//! The context that all handlers of a step share. A handler's arguments then only describe its
-//! input.
+//! The context that all handlers of a step share, so that each takes only its input as arguments.
 
 use super::{Effects, ProcessId, Protocol, RecordOf};
 
@@ -41,7 +40,7 @@ impl<'a, P: Protocol + ?Sized, S> Step<'a, P, S> {
         self.effects.send(to, message);
     }
 
-    /// Sends the same message to each of `to`.
+    /// Sends the same message to every process in `to`.
     pub fn send_all(&mut self, to: impl IntoIterator<Item = ProcessId>, message: &P::Message) {
         self.effects.send_all(to, message);
     }

@@ -7,11 +7,11 @@ use super::{Effects, Input, Protocol};
 /// A timer that has just fired is set again if the new state still lists it. A timeout for a timer
 /// that is not set is stale, and is ignored. No timer is set before [`Input::Start`].
 ///
-/// A protocol that wraps another should forward the inner protocol's timer effects, and set its own
-/// timers explicitly. Otherwise each step would compare the timers of all transactions or
-/// registers.
+/// A protocol that wraps another should not use this function, because every step would compare the
+/// timers of all inner instances, such as transactions or registers. It should instead forward the
+/// inner protocol's timer effects, and set its own timers explicitly.
 ///
-/// To *restart* a timer that stays set, a handler must call [`Effects::set_timer`] itself.
+/// To *restart* a running timer, a handler must call [`Effects::set_timer`] itself.
 #[inline]
 pub fn with_timers<P: Protocol + ?Sized, S, T: AsRef<[P::Timer]>>(
     state: &mut S,

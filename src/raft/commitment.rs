@@ -1,4 +1,4 @@
-//! Commitment: entries that a quorum has are committed, and applied in order (§5.3, §5.4.2).
+//! Commits entries once a quorum has stored them, and applies them in order (§5.3, §5.4.2).
 
 use super::roles::{InRole, LeaderStep};
 use super::{
@@ -46,7 +46,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         true
     }
 
-    /// The highest number above `above` that a quorum has reached.
+    /// The highest log index or read round that a quorum has reached, if it exceeds `above`.
+    /// `reached` returns each server's own index or round.
     pub(super) fn reached_by_quorum(
         &self,
         purpose: Purpose,
@@ -61,9 +62,9 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
-    /// Advances the commit index to `index`, or to the end of a shorter log, and applies the newly
-    /// committed entries. `leader` is the leader's commit index. Clients get responses only if
-    /// `responds` is set, which it is at the leader.
+    /// Advances the commit index to `index`, capped at the end of the log, and applies the newly
+    /// committed entries. `leader` is the leader's commit index. Only the leader sets `responds`,
+    /// which enables responses to clients.
     pub(super) fn commit_through(&mut self, index: Index, leader: Index, responds: bool) {
         let InRole {
             term: by,

@@ -57,7 +57,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         true
     }
 
-    /// Writes the current term and the vote in it.
+    /// Persists the current term and this server's vote.
     pub(super) fn persist_term(&mut self) {
         self.persist(Record::Term {
             term: self.state.term,
@@ -65,7 +65,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         });
     }
 
-    /// Follows `leader`, or waits for a leader. A leader that is deposed rejects its pending reads.
+    /// Becomes a follower, even if no leader is known. A deposed leader rejects its pending reads.
     pub(super) fn become_follower(&mut self, leader: Option<ProcessId>) {
         if let Role::Follower(follower) = &mut self.state.role {
             follower.leader = leader;
@@ -79,8 +79,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Starts an election after the election timeout, with a pre-vote first if that is enabled. A
-    /// non-member only forgets its leader, so that it can vote for candidates again.
+    /// Starts an election, preceded by a pre-vote if that is enabled. A non-member does not
+    /// campaign. It only forgets its leader, so that it can vote for candidates again.
     pub(super) fn campaign(&mut self) {
         if !self.may_campaign() {
             return self.become_follower(None);
@@ -109,7 +109,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A pre-candidate requests a pre-vote. Granting it changes no state.
+    /// Handles a pre-vote request. Granting a pre-vote changes no state.
     pub(super) fn on_request_pre_vote(&mut self, from: ProcessId, term: Term, last: Position) {
         let granted = term == self.state.term
             && (self.protocol.rules).is_up_to_date(last, self.state.log.last());
@@ -117,8 +117,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, Message::PreVote { term, granted });
     }
 
-    /// Handles a pre-vote response. The response may belong to an earlier request in the same term.
-    /// At worst, the server then campaigns as it would without pre-vote.
+    /// Handles a pre-vote response, which may answer an earlier request in the same term. Counting
+    /// a stale response is safe: at worst, the server campaigns as it would without pre-vote.
     pub(super) fn on_pre_vote(&mut self, voter: ProcessId, term: Term, granted: bool) {
         let rules = &self.protocol.rules;
         if let Role::PreCandidate { votes } = &mut self.state.role
@@ -127,16 +127,16 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             votes.insert(voter);
             let votes = *votes;
             if self.is_quorum(Purpose::Election, votes) {
-                // Restarts the election timeout, so that votes have as long to arrive as pre-votes.
+                // Restart the timer, so that the real election gets a full timeout of its own.
                 self.set_timer(Timer::Election);
                 self.become_candidate(votes, request_vote);
             }
         }
     }
 
-    /// Whether the server rejects this vote or pre-vote request because it has a leader (thesis
-    /// §4.2.3, §9.6). For a candidate that is not a voter, this applies even without
-    /// `ignores_candidates`, because the candidate may have been removed.
+    /// Whether the server rejects this vote or pre-vote request because it has a leader
+    /// (thesis §4.2.3, §9.6). Vote requests are rejected only if `ignores_candidates` is set, or if
+    /// the candidate is not a voter and so may have been removed from the cluster.
     #[inline]
     pub(super) fn ignores(&self, from: ProcessId, message: &Message<M>) -> bool {
         let may_ignore = match message {
@@ -160,8 +160,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, refusal);
     }
 
-    /// The server campaigns in the next term (§5.2). `request` makes the message that requests
-    /// votes.
+    /// Starts an election in the next term (§5.2). `request` builds the vote request.
     pub(super) fn become_candidate(
         &mut self,
         pre_votes: ProcessSet,
@@ -178,8 +177,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.check_votes(votes);
     }
 
-    /// A candidate requests a vote (Figure 2, RequestVote). Term and vote are durable, in one
-    /// record, before the response is sent. `is_new_term` says that the term is not persisted yet.
+    /// Handles a vote request (Figure 2, RequestVote). The term and the vote are persisted in one
+    /// record before the response is sent. `is_new_term` means that the server has just adopted its
+    /// term, and has not persisted it yet.
     pub(super) fn on_request_vote(
         &mut self,
         candidate: ProcessId,
@@ -206,7 +206,6 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(candidate, Message::Vote { term, granted });
     }
 
-    /// A server responds to a request for its vote.
     pub(super) fn on_vote(&mut self, voter: ProcessId, term: Term, granted: bool) {
         let rules = &self.protocol.rules;
         if let Role::Candidate { votes } = &mut self.state.role
@@ -218,7 +217,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A candidate leads once it has the votes of a quorum.
+    /// Becomes leader if `votes` form a quorum.
     fn check_votes(&mut self, votes: ProcessSet) {
         if self.is_quorum(Purpose::Election, votes) {
             self.become_leader();
@@ -248,9 +247,10 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A leader sends heartbeats; or it steps down, if no quorum has responded for an election
-    /// timeout (thesis §6.2). A follower forgets a leader that was silent for the minimum election
-    /// timeout (thesis §4.2.3).
+    /// Handles the heartbeat timer. A leader sends heartbeats, or steps down if no quorum has
+    /// responded for an election timeout (thesis §6.2). On a follower, the timer means that the
+    /// leader has been silent for the minimum election timeout, so the follower forgets that leader
+    /// (thesis §4.2.3).
     pub(super) fn on_heartbeat(&mut self) {
         let Some(mut leader) = self.as_leader() else {
             return self.become_follower(None);
@@ -274,8 +274,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Counts the heartbeats without a quorum of responses. Returns whether the leader stays in
-    /// office (thesis §6.2).
+    /// Counts consecutive heartbeats that no quorum has answered. Returns whether the leader stays
+    /// in office (check quorum, thesis §6.2).
     fn leads_on(&mut self) -> bool {
         let Some(max) = self.protocol.extensions.check_quorum else {
             return true;

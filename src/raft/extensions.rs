@@ -1,10 +1,10 @@
-//! The thesis's optional extensions: pre-vote, check quorum, leadership transfer.
+//! Optional extensions from Ongaro's thesis: pre-vote, check quorum and leadership transfer.
 
 use core::num::NonZeroU16;
 
 /// The extensions that a server uses. Without pre-vote, a server that was paused or partitioned
-/// deposes the leader when it returns. Without check quorum, a leader that receives no messages may
-/// keep the others from electing another.
+/// deposes the leader when it rejoins. Without check quorum, a leader that can send but not receive
+/// messages may keep its followers from electing a new leader.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Extensions {
     /// Pre-vote (thesis §9.6): a server campaigns only once a quorum would vote for it. Servers
@@ -14,7 +14,7 @@ pub struct Extensions {
     /// term (thesis §4.2.3).
     pub ignores_candidates: bool,
     /// Check quorum (thesis §6.2): a leader steps down after this many heartbeats in a row without
-    /// responses from a quorum. Together they should last at least an election timeout.
+    /// responses from a quorum. These heartbeats should span at least an election timeout.
     pub check_quorum: Option<NonZeroU16>,
     /// Leadership transfer (thesis §3.10): a leader aborts a transfer that has not succeeded after
     /// this many heartbeats. `None` disables transfers.
@@ -22,7 +22,7 @@ pub struct Extensions {
 }
 
 impl Extensions {
-    /// All extensions, for an election timeout of this many heartbeats.
+    /// Enables all extensions. `heartbeats` is the election timeout, in heartbeat intervals.
     pub fn all(heartbeats: NonZeroU16) -> Self {
         Self {
             pre_vote: true,

@@ -9,8 +9,8 @@ use super::{Batch, Entries, Entry, Index, Position, Term};
 use crate::protocol::Permute;
 use crate::replicated_log::{Runs, write_entries};
 
-/// The entries after the latest snapshot. The log may also keep a *tail* for lagging followers,
-/// which consists of the last entries that the snapshot covers.
+/// The entries after the latest snapshot. The log may also keep a *tail*: the last entries that the
+/// snapshot covers. The tail lets a lagging follower catch up without receiving the snapshot.
 #[derive_where(Clone)]
 #[derive(Permute)]
 #[permute(no_ids)]
@@ -31,7 +31,7 @@ impl<C> Default for Log<C> {
 }
 
 impl<C> Log<C> {
-    /// Creates an empty log that follows a snapshot ending at `before`.
+    /// Creates an empty log that follows a snapshot. `before` is the snapshot's last position.
     pub fn after(before: Position) -> Self {
         Self {
             begin: before,
@@ -42,8 +42,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// The position before the tail, or where the snapshot ends if there is no tail. The log can be
-    /// sent from the next entry on.
+    /// The position just before the first entry in memory, including the tail. Only entries after
+    /// this position can be sent to followers.
     pub fn begin(&self) -> Position {
         self.begin
     }
@@ -53,7 +53,7 @@ impl<C> Log<C> {
         self.before
     }
 
-    /// The position of the last entry, or where the snapshot ends.
+    /// The position of the last entry, or the snapshot's last position if the log is empty.
     pub fn last(&self) -> Position {
         self.last
     }
@@ -68,7 +68,8 @@ impl<C> Log<C> {
         self.committed = index.min(self.last.index).max(self.committed);
     }
 
-    /// The term of the entry at `index`. It is known from [`Self::begin`] through [`Self::last`].
+    /// The term of the entry at `index`, or `None` if `index` is before [`Self::begin`] or after
+    /// [`Self::last`].
     pub fn term(&self, index: Index) -> Option<Term> {
         if index == self.last.index {
             return Some(self.last.term);
@@ -85,7 +86,7 @@ impl<C> Log<C> {
         Some(first.max(self.before.index + 1))
     }
 
-    /// The last index of this term, if there is one.
+    /// The index of the last entry with this term, if there is one.
     pub fn last_of_term(&self, term: Term) -> Option<Index> {
         self.runs.last_of_term(term)
     }
@@ -133,16 +134,16 @@ impl<C> Log<C> {
     pub fn truncate(&mut self, index: Index) {
         self.runs.truncate(index);
         self.last = self.runs.last().unwrap_or(self.before);
-        // Only faulty rules truncate committed entries.
+        // This matters only in mutation tests: correct rules never truncate committed entries.
         self.committed = self.committed.min(self.last.index);
     }
 
-    /// Drops the entries up to and including `before`, where a new snapshot ends.
+    /// Drops the entries that a new snapshot covers. `before` is the snapshot's last position.
     pub fn compact(&mut self, before: Position) {
         self.compact_behind(before, before.index);
     }
 
-    /// Like [`Self::compact`], but keeps the covered entries after `begin` as the log's tail.
+    /// Like [`Self::compact`], but keeps the entries in `begin + 1..=before.index` as the tail.
     pub fn compact_behind(&mut self, before: Position, begin: Index) {
         let tail = (self.term(begin)).filter(|_| begin < before.index);
         let begin = tail.map_or(before, |term| Position { term, index: begin });
@@ -155,8 +156,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// Returns a copy of the log that is [compacted](Self::compact) up to `before`. This is cheaper
-    /// than cloning and then compacting.
+    /// Returns a copy of the log that is [compacted](Self::compact) for a snapshot whose last
+    /// position is `before`. This is cheaper than cloning and then compacting.
     pub fn behind(&self, before: Position) -> Self {
         let mut log = Self::after(before);
         log.extend(&self.slice(before.index + 1, usize::MAX, |_| 0).0);
@@ -164,7 +165,7 @@ impl<C> Log<C> {
         log
     }
 
-    /// The log as it is on disk, where no tail is kept.
+    /// Returns the log as it is stored on disk, without any entries that the snapshot covers.
     pub fn without_tail(&self) -> Self {
         let mut log = self.clone();
         log.compact(self.before);
@@ -180,8 +181,8 @@ impl<C> Log<C> {
         self.runs.range(from, through)
     }
 
-    /// Returns the entries starting at `from` that fit in `bytes_max`, and their size in bytes. The
-    /// first entry is included even if it exceeds the limit.
+    /// Returns as many entries as fit in `bytes_max`, starting at the index `from`, and their size
+    /// in bytes. The first entry is included even if it exceeds the limit.
     pub fn slice(
         &self,
         from: Index,

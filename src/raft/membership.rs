@@ -3,10 +3,10 @@
 use super::{Entry, Index, Log, Membership, State, StateMachine};
 use crate::protocol::ProcessSet;
 
-/// The memberships that one server knows.
+/// One server's view of the cluster's membership, including uncommitted changes.
 ///
-/// They are derived from the log and the state machine whenever they are needed. Truncation, a
-/// restart and the installation of a snapshot therefore cannot leave a stale one behind.
+/// The view is derived from the log and the state machine whenever it is needed, so it cannot
+/// become stale when the server truncates its log, restarts or installs a snapshot.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct Members {
@@ -61,8 +61,8 @@ impl Members {
 }
 
 impl<M: StateMachine> State<M> {
-    /// The memberships that this server knows, in a cluster that began with `first_voters`.
-    /// Takes time in proportion to the number of uncommitted entries.
+    /// This server's view of the membership. `first_voters` are the cluster's initial voters. Takes
+    /// time proportional to the number of uncommitted entries.
     pub fn members(&self, first_voters: ProcessSet) -> Members {
         Members::of(first_voters, &self.log, self.commit, &self.applied.machine)
     }

@@ -52,13 +52,13 @@ pub enum Message<M: StateMachine> {
         /// The leader's commit index.
         commit: Index,
     },
-    /// The response to [`Message::AppendEntries`] if the logs agree: success.
+    /// The response to a successful [`Message::AppendEntries`].
     Appended {
         /// The follower's term.
         term: Term,
         /// The index up to which the follower's log is known to agree with the leader's.
         matched: Index,
-        /// The round of the request.
+        /// The read round, echoed from the request.
         round: u64,
     },
     /// The response to [`Message::AppendEntries`] if the logs do not agree at `previous`.
@@ -69,10 +69,10 @@ pub enum Message<M: StateMachine> {
         rejected: Index,
         /// The term of the follower's entry at that index. `None` if the follower's log is shorter.
         conflict: Option<Term>,
-        /// The first index of the term `conflict` in the follower's log. If the log is too short,
-        /// this is the index after its last entry.
+        /// The index of the follower's first entry with the conflicting term. If the follower's log
+        /// is too short, this is the index after its last entry.
         first: Index,
-        /// The round of the request.
+        /// The read round, echoed from the request.
         round: u64,
     },
     /// A leader sends a chunk of its snapshot, which covers entries that the follower lacks (§7).
@@ -81,7 +81,7 @@ pub enum Message<M: StateMachine> {
         term: Term,
         /// The position of the last entry that the snapshot covers.
         last: Position,
-        /// The chunk's number, from 0.
+        /// The zero-based index of this chunk.
         number: u64,
         /// How many chunks the snapshot has.
         chunks: u64,
@@ -90,8 +90,8 @@ pub enum Message<M: StateMachine> {
         /// The leader's latest read round, which the response echoes.
         round: u64,
     },
-    /// The response to [`Message::InstallSnapshot`] while chunks are missing. The response to the
-    /// last one is [`Message::Appended`].
+    /// The response to [`Message::InstallSnapshot`] while chunks are still missing. The final chunk
+    /// is acknowledged with [`Message::Appended`] instead.
     Received {
         /// The follower's term.
         term: Term,
@@ -99,17 +99,17 @@ pub enum Message<M: StateMachine> {
         last: Position,
         /// The number of the next chunk that the follower needs.
         next: u64,
-        /// The round of the request.
+        /// The read round, echoed from the request.
         round: u64,
     },
     /// A pre-candidate requests a pre-vote (thesis §9.6).
     RequestPreVote {
         /// The pre-candidate's current term, not the term in which it would campaign.
         term: Term,
-        /// The position of the last entry in the server's log.
+        /// The position of the last entry in the pre-candidate's log.
         last: Position,
     },
-    /// The response to [`Message::RequestPreVote`]. It promises nothing.
+    /// The response to [`Message::RequestPreVote`]. Unlike a vote, it is not binding.
     PreVote {
         /// The term of the server that responds.
         term: Term,
@@ -121,9 +121,9 @@ pub enum Message<M: StateMachine> {
         /// The leader's term.
         term: Term,
     },
-    /// The response to [`Message::AppendEntries`], [`Message::Commit`] and
-    /// [`Message::InstallSnapshot`] of an earlier term (Figure 2, AppendEntries 1). It has no index
-    /// and no read round, because those of the request belong to that earlier term.
+    /// Rejects a [`Message::AppendEntries`], [`Message::Commit`] or [`Message::InstallSnapshot`]
+    /// from an earlier term (Figure 2, AppendEntries 1). It does not echo the request's index or
+    /// read round, because they are meaningless in the newer term.
     StaleTerm {
         /// The term of the server that responds.
         term: Term,
@@ -180,7 +180,7 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// Whether no number in the message exceeds [`NUMBER_MAX`].
+    /// Whether all terms, indices and counters in the message are at most [`NUMBER_MAX`].
     pub(super) fn is_possible(&self) -> bool {
         let highest = match self {
             Message::RequestVote { last, .. }

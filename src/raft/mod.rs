@@ -40,14 +40,16 @@
 //!
 //! # Reading order
 //!
-//! [`Rules`] names every decision with its source. [`Message`], [`Record`], [`Request`] and
-//! [`Output`] are the interface. The modules `state` and `log` hold the state of Figure 2, and
-//! `roles` defines the context of a handler. Then come the handlers: `election`, `replication`,
-//! `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The dispatch is at the end
-//! of this module. [`Membership`] says which servers vote, and [`WithMembers`] shows how to change
-//! it. [`Limits`] bounds queues and buffers. [`Extensions`] enables the optional features from the
-//! thesis. [`replicated_log`](crate::replicated_log) has the parts that Multi-Paxos uses too, such
-//! as sessions.
+//! [`Rules`] has a method for each decision that a server makes, and cites its source. [`Message`],
+//! [`Record`], [`Request`] and [`Output`] are the interface. The modules `state` and `log` hold the
+//! state of Figure 2, and `roles` defines the context of a handler. The handlers are in `election`,
+//! `replication`, `commitment`, `snapshot`, `reads`, `transfer` and `reconfiguration`. The code at
+//! the end of this module dispatches inputs to them.
+//!
+//! [`Membership`] says which servers vote, and [`WithMembers`] shows how to change it. [`Limits`]
+//! bounds queues and buffers. [`Extensions`] enables the optional features from the thesis.
+//! [`replicated_log`](crate::replicated_log) has the parts shared with Multi-Paxos, such as
+//! sessions.
 
 use alloc::format;
 use alloc::string::String;
@@ -102,11 +104,11 @@ pub use rules::{Published, Purpose, Rules};
 pub use state::{Follower, Leader, Role, State};
 pub use with_members::{Encoding, MemberState, WithMembers};
 
-/// The protocol: servers, rules, limits.
+/// The Raft protocol for the state machine `M`, configured with a cluster size, rules and limits.
 #[derive_where(Clone, Debug; R)]
 pub struct Raft<M, R: Rules = Published> {
     servers: usize,
-    /// The ids below `servers`.
+    /// All valid server ids: `0..servers`.
     ids: ProcessSet,
     first_voters: ProcessSet,
     lag_max: u64,
@@ -118,7 +120,7 @@ pub struct Raft<M, R: Rules = Published> {
 }
 
 impl<M: StateMachine> Raft<M> {
-    /// The published protocol, for this number of servers.
+    /// Creates the protocol with the published rules, for the given number of servers.
     ///
     /// # Errors
     ///
@@ -160,12 +162,12 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         Self { extensions, ..self }
     }
 
-    /// Starts the cluster with only these voters. The other servers wait until a
-    /// [change](WithMembers) adds them. All servers must be given the same first voters.
+    /// Sets the cluster's initial voters, which must be the same on all servers. The remaining
+    /// servers wait until a [membership change](WithMembers) adds them.
     ///
     /// # Errors
     ///
-    /// If the set is empty, or has an id that is not below the number of servers.
+    /// If the set is empty, or contains an id outside `0..servers`.
     pub fn with_voters(self, first_voters: ProcessSet) -> Result<Self, ConfigurationError> {
         if first_voters.is_empty() || !first_voters.without(self.ids).is_empty() {
             let servers = self.servers;
@@ -177,20 +179,20 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         })
     }
 
-    /// Promotes a learner once it lacks at most this many committed entries. The default is 0,
-    /// which a learner may never reach while clients keep writing. [`Rules::may_lag`] also limits
-    /// the size and the kind of these entries.
+    /// Sets how many committed entries a learner may lack and still be promoted to voter. With the
+    /// default of 0, a learner might never be promoted while clients keep writing.
+    /// [`Rules::may_lag`] also limits the size and the kind of the missing entries.
     #[must_use]
     pub fn with_lag_max(self, lag_max: u64) -> Self {
         Self { lag_max, ..self }
     }
 
     /// Makes a follower ignore candidates only for the *minimum* election timeout after it last
-    /// heard from its leader (thesis §4.2.3). Otherwise it does so until its own random timeout,
-    /// and a failover waits for the slowest server of a majority.
+    /// heard from its leader (thesis §4.2.3). By default, a follower ignores them until its own
+    /// randomised timeout expires, so a failover must wait until a majority has timed out.
     ///
-    /// A follower that has a leader then sets [`Timer::Heartbeat`], which must run for the minimum
-    /// election timeout.
+    /// With this option, a follower that has a leader sets [`Timer::Heartbeat`]. On a follower,
+    /// that timer must run for the minimum election timeout.
     #[must_use]
     pub fn with_minimum_timeout(self) -> Self {
         Self {
@@ -214,7 +216,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         }
     }
 
-    /// The limits.
+    /// The limits on queues and buffers.
     pub fn limits(&self) -> &Limits {
         &self.limits
     }
@@ -241,7 +243,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     fn on_message(&mut self, from: ProcessId, message: Message<M>) {
-        // A sender need not be in this server's membership, which may be outdated (thesis §4.1).
+        // Accept messages from non-members too, because this server's view of the membership may be
+        // outdated (thesis §4.1).
         let is_peer = from != self.me && self.protocol.ids.contains(from);
         if !is_peer || !message.is_possible() {
             return;
@@ -268,7 +271,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             Message::RequestPreVote { term, last } => self.on_request_pre_vote(from, term, last),
             Message::PreVote { term, granted } => self.on_pre_vote(from, term, granted),
             Message::TimeoutNow { term } => self.on_timeout_now(term),
-            // A deposed leader has adopted the term above.
+            // Only the message's term matters, and `adopt_term` has already handled it.
             Message::StaleTerm { .. } => {}
             Message::AppendEntries {
                 term,
@@ -404,8 +407,8 @@ impl<M: StateMachine, R: Rules> Protocol for Raft<M, R> {
         state.timers(self.has_minimum_timeout).to_vec()
     }
 
-    /// Heartbeats of a leader restart the election timers of its term, and those of earlier terms
-    /// (§5.2).
+    /// Uses the term as the epoch, because a leader's heartbeats restart the election timers of
+    /// servers in the same or an earlier term (§5.2).
     fn timer_kind(&self, state: &State<M>, timer: &Timer) -> TimerKind {
         let epoch = state.term;
         match (timer, &state.role) {

@@ -1,11 +1,12 @@
-//! Reads without an entry in the log: ReadIndex (§8; thesis §6.4).
+//! ReadIndex: linearizable reads that append nothing to the log (§8; thesis §6.4).
 //!
 //! A read must see every write that was acknowledged before the read began. This requires two
 //! precautions. First, the leader may have been deposed without knowing it, so it waits until a
 //! quorum responds to a message sent after the read began. Second, a new leader does not know the
 //! latest commit index, so it waits until an entry of its own term is committed and applied.
 //!
-//! Each request begins a *round*, a number that the leader's messages carry and responses echo.
+//! Each read request starts a new *round*. The leader's messages carry the round number and
+//! responses echo it, so the leader can tell which ones answer a message sent after the read began.
 
 use alloc::vec::Vec;
 
@@ -30,7 +31,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.answer_reads();
     }
 
-    /// A follower has responded to a message of this round.
+    /// Records that a follower has echoed `round`, and answers any reads that this confirms.
     pub(super) fn on_round(&mut self, from: ProcessId, round: u64) {
         let leader = &mut *self.state.role;
         let progress = &mut leader.progress[from];
@@ -41,7 +42,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Answers the reads whose round is confirmed and whose index is applied.
+    /// Answers each read once a quorum has confirmed its round and its read index has been applied.
     pub(super) fn answer_reads(&mut self) {
         let leader = &*self.state.role;
         if leader.reads.is_empty() {

@@ -13,9 +13,10 @@
 //! stage from its log alone, so a new leader finishes a change that its predecessor began. That
 //! leader can be a learner, which then promotes itself.
 //!
-//! Joint consensus needs no entry of the leader's own term before a change, unlike a direct change
-//! of a single server. Two changes from the same voters both need a majority of those voters, and a
-//! committed joint membership has only one successor.
+//! Unlike a direct single-server change, joint consensus does not require the leader to commit an
+//! entry of its own term first. Competing changes that start from the same voters both need a
+//! majority of those voters, so their quorums overlap. Once a joint membership is committed, only
+//! one membership can follow it.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -28,7 +29,7 @@ use super::{
 use crate::protocol::ProcessId;
 use crate::replicated_log::size;
 
-/// The membership that a client proposes, if the proposal is a change.
+/// Returns the proposed membership, or `None` if the proposal is not a membership change.
 pub(super) fn change_in<M: StateMachine>(proposal: &Proposal<M::Command>) -> Option<Membership> {
     match proposal {
         Proposal::Command { command, .. } => M::membership_in(command),
@@ -51,7 +52,7 @@ pub(crate) fn concern_members<M: StateMachine>(
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// A client proposes a change. It must be the only proposal of its request.
+    /// Handles a proposed membership change, which must be the only proposal in its request.
     pub(super) fn on_change(&mut self, proposed: Membership, request: Vec<Proposal<M::Command>>) {
         if request.len() > 1 {
             return self.reject(Request::Propose(request), Refusal::TooMuch { max: 1 });
@@ -94,7 +95,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let (rules, commit) = (&self.protocol.rules, *self.state.commit);
         let progress = self.state.role.progress.get(learner);
         let matched = progress.map_or(0, |its| its.matched);
-        // The limit on the number of entries also limits the work of `may_lack_entries_after`.
+        // Check `lag_max` before `may_lack_entries_after`, to bound how many entries it scans.
         rules.is_caught_up(matched, commit, 0)
             || rules.is_caught_up(matched, commit, self.protocol.lag_max)
                 && self.may_lack_entries_after(matched)
@@ -102,7 +103,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
     fn may_lack_entries_after(&self, matched: Index) -> bool {
         let (log, commit) = (&*self.state.log, *self.state.commit);
-        // A learner that needs the snapshot may lack any amount of data.
+        // Do not promote a learner that needs the snapshot, which may be arbitrarily large.
         log.begin().index <= matched
             && self.protocol.rules.may_lag(
                 log.bytes(matched, commit, size::<M>),
@@ -113,8 +114,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
     /// Appends a configuration entry, which takes effect at once.
     ///
-    /// The entry has no origin. Otherwise an expired session could keep the state machine from
-    /// applying a membership that was already in effect.
+    /// The entry belongs to no client session. Otherwise the session could expire, and the state
+    /// machine would skip a membership that was already in effect.
     fn append_membership(&mut self, membership: Membership) {
         let command = M::membership_command(membership);
         let command = command.expect("a state machine that changes members has such commands");
@@ -129,7 +130,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Forgets the progress of removed servers, and with it any snapshot that was being sent.
+    /// Resets the replication progress of removed servers, which cancels their snapshot transfers.
     fn forget_removed(&mut self, members: &Members) {
         let leader = &mut *self.state.role;
         let removed = members.latest.used.without(members.replicas());
@@ -138,8 +139,9 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Makes a voter campaign at once (thesis §4.2.2). A removed leader accepts no proposals, so
-    /// the majority that committed its removal has the whole log.
+    /// Transfers leadership from a removed leader to a voter that has the whole log
+    /// (thesis §4.2.2). Such a voter exists, because a removed leader accepts no proposals, so the
+    /// majority that committed its removal has every entry.
     fn name_successor(&mut self, members: &Members) {
         let last = self.state.log.last().index;
         let has_log = |server: &ProcessId| {

@@ -9,22 +9,22 @@ use serde::{Deserialize, Serialize};
 use super::{Entries, Index, Log, Snapshot, StateMachine, Term};
 use crate::protocol::{DiskState, Permute, ProcessId};
 
-/// A record of a server's disk.
+/// A record that a server writes to its disk.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Record<M: StateMachine> {
-    /// The current term and the vote in it, in one record: a vote is never durable without its
-    /// term.
+    /// The current term and the server's vote. They share a record, so that a vote is never durable
+    /// without its term.
     Term {
         /// The current term.
         term: Term,
         /// The candidate that received the server's vote in this term.
         voted_for: Option<ProcessId>,
     },
-    /// Entries are appended. They replace all entries that follow `after`.
+    /// Truncates the log so that its last index is `after`, and then appends entries.
     Append {
-        /// The index of the last entry that stays.
+        /// The index of the last existing entry to keep.
         after: Index,
         /// The new entries.
         entries: Entries<M::Command>,
@@ -33,7 +33,7 @@ pub enum Record<M: StateMachine> {
     Snapshot {
         /// The snapshot.
         snapshot: Arc<Snapshot<M>>,
-        /// Whether the entries after the snapshot stay. Otherwise the log is empty afterwards.
+        /// Whether to keep the entries after the snapshot. If not, the whole log is discarded.
         keeps_suffix: bool,
     },
     /// The commit index, written lazily. A restarted server can apply the entries up to it without

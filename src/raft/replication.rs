@@ -6,9 +6,9 @@
 //!
 //! # When the logs disagree
 //!
-//! A follower rejects entries whose predecessor it does not have. Its response is a hint by which
-//! the leader skips a whole term instead of a single entry (§5.3, the last paragraph). The numbers
-//! are the entries' terms:
+//! A follower rejects new entries if it lacks the entry that precedes them. Its response includes a
+//! hint that lets the leader back up by a whole term instead of a single entry (§5.3, the last
+//! paragraph). In this example, each log entry is shown as its term:
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9
@@ -21,8 +21,8 @@
 //! 5, term 2   the logs agree: entries 6 to 9 replace the follower's 6 and 7
 //! ```
 //!
-//! If the leader has no entry of the conflicting term, all of the follower's entries of that term
-//! are wrong: the next entry to send is `first`.
+//! If the leader has no entry with the conflicting term, the follower's entries from that term must
+//! all be replaced. The leader therefore resumes at `first`, the index at which they start.
 
 use alloc::vec::Vec;
 
@@ -36,7 +36,7 @@ use crate::protocol::ProcessId;
 use crate::replicated_log::size;
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Clients propose commands: the leader appends them to its log, and replicates them.
+    /// Appends the clients' proposals to the leader's log, and replicates them.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
         let is_removed = M::CHANGES_MEMBERS && !self.members().latest.servers().contains(self.me);
         if self.state.role.transfer.is_some() || is_removed {
@@ -63,8 +63,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Appends entries of this term. The record is lazy: the entries are sent while it is being
-    /// written (thesis §10.2.1).
+    /// Appends entries in the current term. The record is lazy, so that the leader can replicate
+    /// the entries while it writes them to its own disk (thesis §10.2.1).
     pub(super) fn append_to_own_log(&mut self, entries: Vec<Entry<M::Command>>) {
         let after = self.state.log.last().index;
         let batch = Batch::new(self.state.term, entries);
@@ -74,19 +74,19 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.effects.report_durable(self.state.log.last().index);
     }
 
-    /// The leader's own log is durable up to an entry of its term: from now on the leader counts
-    /// itself for that entry.
+    /// Handles a report that the leader's own log is durable up to `index`. Only now does the
+    /// leader count itself towards the quorum for those entries.
     ///
-    /// Reports on entries of earlier terms cannot arrive here: they were written before the
-    /// leader's vote for itself, which was durable before any other server voted.
+    /// The report cannot be left over from an earlier term. Such a report is delivered by the time
+    /// the server's vote for itself is durable, which is before any other server can vote for it.
     pub(super) fn on_durable(&mut self, index: Index) {
         let durable = &mut self.state.role.durable;
         *durable = index.max(*durable);
         self.advance_commit_index(index);
     }
 
-    /// Sends heartbeats, which prevent elections and reveal lost messages. A follower that is
-    /// receiving a snapshot gets chunks or probes instead.
+    /// Sends heartbeats, which prevent elections and reveal lost messages. Skips followers that are
+    /// receiving a snapshot, because they get chunks or probes instead.
     pub(super) fn send_heartbeats(&mut self) {
         for follower in self.peers() {
             match self.state.role.progress[follower].sending {
@@ -124,8 +124,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_behind(previous, entries, to);
     }
 
-    /// A heartbeat carries no entries even if the follower lacks some, because the follower may be
-    /// down.
+    /// Sends a heartbeat. It omits any entries that the follower lacks, because they would be
+    /// wasted if the follower is down.
     fn send_heartbeat(&mut self, to: ProcessId) {
         let previous = self.state.role.progress[to].next - 1;
         match previous < self.state.log.begin().index {
@@ -150,7 +150,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, message);
     }
 
-    /// Sends the new commit index to a follower in pipeline mode, together with any unsent entries.
+    /// Sends the new commit index and any unsent entries, if the follower is in pipeline mode.
     pub(super) fn send_commit_index(&mut self, to: ProcessId) {
         let Progress { next, sending, .. } = &self.state.role.progress[to];
         let Sending::Pipeline { .. } = sending else {
@@ -167,12 +167,12 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, message);
     }
 
-    /// A follower's log agrees with the leader's up to `matched`.
+    /// Handles a follower's acknowledgement that its log matches up to the index `matched`.
     pub(super) fn on_appended(&mut self, from: ProcessId, matched: Index) {
         let InRole { log, role, .. } = &mut self.state;
         let progress = &mut role.progress[from];
         let is_piped = matches!(progress.sending, Sending::Pipeline { .. });
-        // A snapshot transfer continues unless the log has all the entries that the follower lacks.
+        // Keep sending a snapshot if the follower still needs entries that have been compacted.
         let is_sent_snapshot = matches!(progress.sending, Sending::Snapshot(_));
         if is_sent_snapshot && matched < log.begin().index || matched > log.last().index {
             return;
@@ -210,10 +210,10 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine> State<M> {
-    /// Whether a follower rejects entries that it has acknowledged to this leader. The leader
-    /// ignores such a response, because a later one may have overtaken it. On FIFO links, the
-    /// response shows that the follower has lost the entries, for example because its disk was
-    /// restored from an older copy.
+    /// Whether `response` rejects entries that the follower has already acknowledged to this
+    /// leader. The leader ignores such a rejection, because it may be older than the
+    /// acknowledgement. On FIFO links, however, it proves that the follower has lost the entries,
+    /// for example because its disk was restored from an older copy.
     pub fn shows_lost_entries(&self, follower: ProcessId, response: &Message<M>) -> bool {
         let (Role::Leader(leader), Message::NotAppended { term, rejected, .. }) =
             (&self.role, response)
@@ -235,7 +235,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             self.send(from, Message::StaleTerm { term });
             return None;
         }
-        // A term has one leader (Election Safety).
+        // This should never happen, because a term has at most one leader (Election Safety).
         if let Role::Leader(_) = self.state.role {
             return None;
         }
@@ -251,7 +251,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
-    /// The leader replicates entries (Figure 2, AppendEntries, steps 2 to 5).
+    /// Handles entries from the leader (Figure 2, AppendEntries, steps 2 to 5).
     pub(super) fn on_append_entries(
         &mut self,
         leader: ProcessId,
@@ -294,7 +294,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         self.send(leader, message);
     }
 
-    /// The leader's commit index has advanced. The follower responds only if it lacks entries.
+    /// Handles the leader's new commit index. The follower responds only if the logs do not match.
     pub(super) fn on_commit(&mut self, leader: ProcessId, last: Position, commit: Index) {
         let (rules, log) = (&self.protocol.rules, &*self.state.log);
         let is_covered = last.index < log.before().index;

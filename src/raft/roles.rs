@@ -1,4 +1,4 @@
-//! Role-specific views of a step, so that each handler need not match on the role.
+//! Role-specific views of a step, so that handlers need not match on the role.
 
 use alloc::sync::Arc;
 
@@ -10,13 +10,13 @@ use crate::protocol::{ProcessId, ProcessSet, Step};
 
 /// A step of a server in any role.
 pub(super) type ServerStep<'a, M, R> = Step<'a, Raft<M, R>, &'a mut State<M>>;
-/// A step of a server that follows a leader.
+/// A step of a follower.
 pub(super) type FollowerStep<'a, M, R> = Step<'a, Raft<M, R>, InRole<'a, M, Follower>>;
-/// A step of a server that leads.
+/// A step of a leader.
 pub(super) type LeaderStep<'a, M, R> = Step<'a, Raft<M, R>, InRole<'a, M, Leader<M>>>;
 
-/// The state of a server whose role is known. A handler that has this cannot change the role, or
-/// the term.
+/// A view of the state of a server whose role is known. A handler cannot change the server's role
+/// or term through this view.
 pub(super) struct InRole<'a, M: StateMachine, T> {
     pub term: Term,
     pub log: &'a mut Log<M::Command>,
@@ -25,12 +25,12 @@ pub(super) struct InRole<'a, M: StateMachine, T> {
     pub applied: &'a mut Applied<M>,
     pub taken: &'a mut Option<Arc<Snapshot<M>>>,
     pub installing: &'a mut Option<Installing<M>>,
-    /// The role's own part of the state.
+    /// The state that is specific to the role.
     pub role: &'a mut T,
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The same step, if the server leads.
+    /// Returns this step as a `LeaderStep`, or `None` if the server is not a leader.
     pub(super) fn as_leader(&mut self) -> Option<LeaderStep<'_, M, R>> {
         self.in_role(|role| match role {
             Role::Leader(leader) => Some(leader),
@@ -38,7 +38,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         })
     }
 
-    /// The same step, if the server follows.
+    /// Returns this step as a `FollowerStep`, or `None` if the server is not a follower.
     pub(super) fn as_follower(&mut self) -> Option<FollowerStep<'_, M, R>> {
         self.in_role(|role| match role {
             Role::Follower(follower) => Some(follower),
@@ -93,13 +93,12 @@ impl<M: StateMachine, T> HasMembers for InRole<'_, M, T> {
 }
 
 impl<M: StateMachine, R: Rules, S: HasMembers> Step<'_, Raft<M, R>, S> {
-    /// The memberships that this server knows.
     #[inline]
     pub(super) fn members(&self) -> Members {
         self.state.members(self.protocol.first_voters)
     }
 
-    /// The membership that this server uses.
+    /// The membership in effect at this server, which determines its quorums.
     #[inline]
     pub(super) fn membership(&self) -> Membership {
         self.protocol.rules.in_effect(&self.members())
@@ -127,7 +126,7 @@ impl<M: StateMachine, R: Rules, S: HasMembers> Step<'_, Raft<M, R>, S> {
         (self.protocol.rules).has_quorum(self.membership(), purpose, servers)
     }
 
-    /// Rejects a request, which has no effect.
+    /// Returns a request to the application unexecuted, with the reason for rejecting it.
     pub(super) fn reject(&mut self, request: Request<M>, why: Refusal) {
         self.emit(Output::Refused { request, why });
     }

@@ -1,4 +1,4 @@
-//! The rules of Raft, as named functions with their sources.
+//! The rules of Raft. Each is a named function that cites its source in the paper or the thesis.
 //!
 //! The default methods implement the published protocol. Mutation tests override them to plant bugs
 //! that the model checker must detect.
@@ -24,8 +24,8 @@ pub enum Purpose {
 /// to Ongaro's thesis if they are marked "thesis".
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// A server's term after it receives a message of the term `heard` (§5.1). The server adopts a
-    /// higher term, but advances by at most [`RAISE_MAX`] per message.
+    /// A server's term after it receives a message whose term is `heard` (§5.1). The server adopts
+    /// a higher term, but advances by at most [`RAISE_MAX`] per message.
     fn term(&self, current: Term, heard: Term) -> Term {
         current.max(heard.min(current + RAISE_MAX))
     }
@@ -115,9 +115,9 @@ pub trait Rules: Send + Sync {
         here == Some(previous)
     }
 
-    /// The index from which a follower deletes its entries: that of the first conflict with the new
-    /// entries (§5.3). Without a conflict it deletes nothing, because a delayed message must not
-    /// shorten the log. `previous` is prevLogIndex.
+    /// The index from which a follower deletes its entries. This is the first index that conflicts
+    /// with the new entries (§5.3). Without a conflict the follower deletes nothing, because a
+    /// delayed message must not shorten the log. `previous` is prevLogIndex.
     fn replaces_from(&self, previous: Index, conflict: Option<Index>) -> Option<Index> {
         let _ = previous;
         conflict
@@ -135,30 +135,30 @@ pub trait Rules: Send + Sync {
         true
     }
 
-    /// A server persists its own commit index, not the leader's, because its later entries may
-    /// conflict with the leader's log (thesis §3.8).
+    /// A server persists its own commit index, not the leader's, because its entries between the
+    /// two may conflict with the leader's log (thesis §3.8).
     fn persists_commit(&self, own: Index, leader: Index) -> Index {
         let _ = leader;
         own
     }
 
-    /// A leader commits only entries of its current term by counting replicas (§5.4.2). Earlier
-    /// entries are committed indirectly.
+    /// A leader commits an entry by counting replicas only if the entry is from its current term
+    /// (§5.4.2). Earlier entries are committed indirectly, along with such an entry.
     fn commits(&self, entry: Term, current: Term) -> bool {
         entry == current
     }
 
-    /// A server marks its log as committed only up to `commit`, not up to the last entry.
-    /// Persisting the commit index is an optimisation, because a restarted server could also learn
-    /// it from a leader (thesis §3.8).
+    /// The index that a server records on disk as committed: its commit index, not its last index.
+    /// Persisting it is only an optimisation, because a restarted server could also learn the
+    /// commit index from a leader (thesis §3.8).
     fn marks(&self, commit: Index, last: Index) -> Index {
         let _ = last;
         commit
     }
 
     /// The index that a leader must apply before it answers a read (thesis §6.4). `first` is the
-    /// index of the first entry of its term, which follows all entries that earlier leaders
-    /// committed.
+    /// index of the first entry in the leader's term. Waiting for that entry ensures that the read
+    /// sees everything that earlier leaders committed.
     fn read_index(&self, commit: Index, first: Index) -> Index {
         commit.max(first)
     }
@@ -188,8 +188,8 @@ pub trait Rules: Send + Sync {
     }
 
     /// A server keeps the entries after an installed snapshot only if its log contains the
-    /// snapshot's last entry (§7). `here` and `last` are the terms at that index in the log and in
-    /// the snapshot.
+    /// snapshot's last entry (§7). `last` is the term of that entry, and `here` is the term at the
+    /// same index in the server's log.
     fn keeps_suffix(&self, here: Option<Term>, last: Term) -> bool {
         here == Some(last)
     }
@@ -199,8 +199,8 @@ pub trait Rules: Send + Sync {
         owner == client
     }
 
-    /// A command is a duplicate unless its sequence number exceeds `applied`, the last one that its
-    /// session applied (§8; thesis §6.3).
+    /// A command is a duplicate unless its sequence number exceeds `applied`, the highest sequence
+    /// number already applied in its session (§8; thesis §6.3).
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence <= applied
     }
@@ -219,8 +219,8 @@ pub trait Rules: Send + Sync {
             && (membership.stage != Stage::Joint || is_quorum_of(membership.next))
     }
 
-    /// A leader accepts a proposed change only if its latest membership is committed, and
-    /// [`Membership::change_to`] derives the proposal from that membership (thesis §4.1).
+    /// A leader accepts a change only if the latest membership is committed, and the proposal is a
+    /// valid successor to it according to [`Membership::change_to`] (thesis §4.1).
     fn may_change(&self, members: &Members, proposed: Membership) -> bool {
         members.is_committed && members.latest.change_to(proposed.next) == Ok(proposed)
     }
@@ -232,14 +232,15 @@ pub trait Rules: Send + Sync {
     }
 
     /// A lagging learner may be promoted only if the committed entries that it lacks fit in one
-    /// message, and none of them concerns the members. The learner has then stored everything that
-    /// was committed before it was added.
+    /// message, and none of them changes the membership or the members' metadata. This ensures that
+    /// the learner has stored the entry that added it, and all earlier entries.
     fn may_lag(&self, bytes: usize, message_bytes_max: usize, concern_members: bool) -> bool {
         bytes <= message_bytes_max && !concern_members
     }
 
-    /// Whether an acknowledgement removes the message that ends at `last` from the flow control
-    /// window (thesis §10.2.2). Acknowledgements are cumulative, because earlier ones may be lost.
+    /// Whether an acknowledgement frees a message's slot in the flow control window
+    /// (thesis §10.2.2). `last` is the index of the message's last entry. Acknowledgements are
+    /// cumulative, because earlier ones may be lost.
     fn frees_window(&self, last: Index, acknowledged: Index) -> bool {
         last <= acknowledged
     }
@@ -264,8 +265,9 @@ pub trait Rules: Send + Sync {
     /// A member may campaign until it knows that its removal is committed (thesis §4.2.2), because
     /// it may have the only log that can win an election.
     ///
-    /// Learners may campaign for the same reason. A candidate in joint consensus may need the vote
-    /// of a server whose log is more up to date, but still lists that server as a learner.
+    /// Learners may campaign for the same reason. In joint consensus, a candidate may need the vote
+    /// of a server that is still a learner according to its own log. If that log is more up to
+    /// date, the learner refuses its vote, so it must be able to win the election itself.
     fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
         members.replicas().contains(server)
     }
