@@ -4,8 +4,9 @@
 //! it in place would be unsafe, because after a failed sync Linux may keep serving contents that
 //! never reach the disk.
 //!
-//! An operator may run a command as root in the directory of a service. A replaced file therefore
-//! keeps its owner, and a new file or directory gets the owner of its directory.
+//! An operator may run a command as root in a directory that belongs to the service's user. So that
+//! the service can still read its files, a replaced file keeps its owner, and a new file or
+//! directory inherits the owner of its parent directory.
 
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, ErrorKind, Write};
@@ -19,12 +20,12 @@ pub const PRIVATE: u32 = 0o600;
 /// The mode of a file that all users may read, unless the umask forbids that.
 pub const PUBLIC: u32 = 0o644;
 
-/// Replaces or creates a file atomically and durably. `mode` applies to a new file. The caller must
-/// exclude other writers of the file.
+/// Replaces or creates a file atomically and durably. `mode` sets the permissions of a new file.
+/// The caller must ensure that nothing else writes the file concurrently.
 pub fn replace(file: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
     let unfinished = file.with_added_extension("unfinished");
-    // Remove any file that a crash has left instead of reusing it, because it may belong to another
-    // user.
+    // A crash may have left a temporary file behind. Remove it instead of reusing it, because it
+    // may belong to another user.
     let _ = fs::remove_file(&unfinished);
     let write = || {
         let mut options = File::options();
@@ -47,15 +48,15 @@ pub fn sync_name(file: &Path) -> io::Result<()> {
     File::open(directory_of(file))?.sync_all()
 }
 
-/// Locks the directory of a file against other callers of this function, until the result is
-/// dropped.
+/// Takes an exclusive advisory lock on the directory that contains `file`. Dropping the returned
+/// handle releases the lock.
 pub fn lock_directory_of(file: &Path) -> io::Result<File> {
     let directory = File::open(directory_of(file))?;
     directory.lock()?;
     Ok(directory)
 }
 
-/// Durably creates a directory that only its owner can use, and its missing ancestors.
+/// Durably creates a directory and any missing ancestors. Only their owner can access them.
 pub fn create_directory(directory: &Path) -> io::Result<()> {
     if directory.as_os_str().is_empty() || directory.is_dir() {
         return Ok(());
@@ -74,7 +75,7 @@ pub fn create_directory(directory: &Path) -> io::Result<()> {
     sync_name(directory)
 }
 
-/// If root has created `new`, transfers it to the owner of the directory that contains `path`.
+/// If root owns the open file `new`, gives it the same owner as the parent directory of `path`.
 pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
     let directory = directory_of(path).metadata()?;
     match new.metadata()?.uid() == 0 && directory.uid() != 0 {
@@ -83,13 +84,14 @@ pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
     }
 }
 
-/// Copies the owner and the permissions of a replaced file, as far as `mode` allows them.
+/// Gives a new file the owner and permissions of the file that it replaces. If `mode` is `PRIVATE`,
+/// only the owner's permissions are copied, with the exception below.
 fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
     copy_owner(new, old)?;
     let current = new.metadata()?;
     let allowed = match mode {
-        // If root owns a private file, keep its group's read permission, through which the service
-        // reads it.
+        // If root owns a private file, the service can read it only as a member of its group, so
+        // keep the group's read permission.
         PRIVATE if (current.uid(), current.gid()) == (0, old.gid()) => 0o640,
         PRIVATE => PRIVATE,
         _ => 0o666,
@@ -98,7 +100,7 @@ fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
 }
 
 fn copy_owner(new: &File, model: &Metadata) -> io::Result<()> {
-    // Change the group separately, because only root can change the owner.
+    // Only root can change the owner. Change the group in a separate call, which may still succeed.
     unless_forbidden(fchown(new, None, Some(model.gid())))?;
     unless_forbidden(fchown(new, Some(model.uid()), None))
 }

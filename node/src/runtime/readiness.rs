@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub struct Readiness(Arc<AtomicBool>);
 
 impl Readiness {
-    /// The value after the latest iteration of the node's event loop.
+    /// Whether the node was ready after the latest iteration of its event loop.
     pub fn is_ready(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! The host of a node's process.
+//! Connects a node's process to the network, the client service and the trace.
 
 use std::time::{Duration, Instant};
 
@@ -8,14 +8,14 @@ use super::{Host, Inspection, Service, Trace};
 use crate::environment::now;
 use crate::transport::{Transport, Urgency, Wire};
 
-/// The longest time for which a message [waits](Service::may_wait) to share a packet with the next
-/// one. To the protocol this is a network delay, which the models cover.
+/// How long a message [may be deferred](Service::may_wait) so that it can share a packet with the
+/// next one. The protocol sees only a network delay, which the models already allow for.
 const LINGER: Duration = Duration::from_millis(5);
 
 /// A transport, and the deadlines of its deferred messages.
 pub(super) struct Network {
     pub(super) transport: Transport,
-    /// Each peer with the time at which its messages are due, earliest first.
+    /// The peers that have deferred messages, each with its send deadline, earliest first.
     waiting: Vec<(ProcessId, Instant)>,
 }
 
@@ -29,7 +29,8 @@ impl Network {
         let place = self.waiting.iter().position(|(peer, _)| *peer == to);
         match (urgency, place) {
             (Urgency::Now, Some(place)) => {
-                // Flush explicitly, because the outbox may have dropped the urgent message.
+                // An urgent message normally flushes the deferred ones too, but not if the outbox
+                // has dropped it, so flush explicitly.
                 self.transport.flush(self.waiting.remove(place).0);
             }
             (Urgency::Later, None) => self.waiting.push((to, now() + LINGER)),
@@ -37,12 +38,12 @@ impl Network {
         }
     }
 
-    /// When the next waiting message is due.
+    /// The earliest time at which a deferred message must be sent.
     pub(super) fn next_due(&self) -> Option<Instant> {
         self.waiting.first().map(|(_, due)| *due)
     }
 
-    /// Sends the messages that have waited for long enough.
+    /// Sends the deferred messages whose deadline has passed.
     pub(super) fn flush_due(&mut self, now: Instant) {
         for (peer, _) in self.waiting.extract_if(.., |(_, due)| *due <= now) {
             self.transport.flush(peer);
@@ -50,8 +51,8 @@ impl Network {
     }
 }
 
-/// The surroundings of the process: the network, the service for clients, and the trace. The
-/// service chooses how long timers run.
+/// The `Host` that performs a process's effects: messages go to the network, and outputs go to the
+/// client service. The service also chooses the duration of each timer.
 pub(super) struct Surroundings<M, S> {
     pub(super) me: ProcessId,
     pub(super) network: Network,

@@ -15,7 +15,7 @@ pub(crate) fn draw(range: Durations) -> Duration {
     }
 }
 
-/// The running timers of a process. There may be one for each pending request.
+/// The running timers of a process. They can be numerous: each pending request may have its own.
 #[derive(Clone, Debug)]
 #[derive_where(Default)]
 pub struct Timers<Timer> {
@@ -47,8 +47,8 @@ impl<Timer: Ord + Clone> Timers<Timer> {
         }
     }
 
-    /// The number of running timers. It takes the larger of the two collections, to reveal a leak
-    /// in either.
+    /// The number of running timers. Both collections should have the same length, but returning
+    /// the larger one reveals a leak in either.
     pub(super) fn count(&self) -> usize {
         self.by_timer.len().max(self.by_time.len())
     }

@@ -1,5 +1,5 @@
-//! Traces a process for later inspection, with one line of JSON for each step and each durability
-//! report.
+//! Traces a process for later inspection. One line of JSON is written for each step, and one each
+//! time that records become durable.
 //!
 //! A step's line lists the effects that the process requested. An effect that is [held
 //! back](quorate::protocol::HoldBack) happens only when its record becomes durable.
@@ -84,7 +84,7 @@ impl Trace {
         }
     }
 
-    /// Records a step. Does nothing after a failed write.
+    /// Traces a step. Does nothing if an earlier write to the trace has failed.
     pub fn step<P: Protocol>(
         &mut self,
         process: ProcessId,
@@ -98,8 +98,8 @@ impl Trace {
         self.line(process, step);
     }
 
-    /// Records that the `count` oldest pending records are durable. Does nothing after a failed
-    /// write.
+    /// Traces that the oldest `count` pending records have become durable. Does nothing if an
+    /// earlier write to the trace has failed.
     pub fn durable(&mut self, process: ProcessId, count: usize) {
         self.line(process, Durable { durable: count });
     }

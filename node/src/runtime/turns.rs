@@ -41,8 +41,8 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         blobs.extend(blob.map(|blob| (blob, record)));
     }
     node.service.inspect(Inspection::Recovered(&durable));
-    // Count the records of earlier runs too. Otherwise a node that restarts often would never take
-    // a checkpoint.
+    // Records written before this restart also count towards the checkpoint threshold. Otherwise a
+    // node that restarts often would never take a checkpoint.
     let fewest = storage::size(&durable, |record| {
         blobs.iter().any(|(_, blob)| blob == record)
     })?;
@@ -117,18 +117,17 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
 struct Turns<P: Protocol, S> {
     process: Process<P>,
     surroundings: Surroundings<P::Message, S>,
-    /// This field is declared before `writer`, with which it shares the store, so that it is
-    /// dropped first.
+    /// Shares the store with `writer`. Declared before `writer` so that it is dropped first.
     log: DiskLog<P>,
-    /// The blobs to which the log referred before it was last replaced.
+    /// The blobs that only the old log refers to. They are deleted once the new log is durable.
     obsolete: Vec<Blob<RecordOf<P>>>,
-    /// The number of the batch that replaces the log, until it is durable.
+    /// The sequence number of the batch that replaces the log. Cleared once that batch is durable.
     replaced_by: Option<u64>,
-    /// Whether the file is to shrink once the log has been replaced durably.
+    /// Whether to shrink the store's files once any pending log replacement is durable.
     shrinks: bool,
     space: DiskSpace,
     stall: Stall,
-    /// `None` if the members are fixed.
+    /// The cluster's current members, or `None` if the membership cannot change.
     peers: Option<Peers>,
     writer: Writer,
     to_written: UnboundedSender<Written>,
@@ -136,7 +135,7 @@ struct Turns<P: Protocol, S> {
     batch_records: usize,
     /// The number of batches passed to the writer so far.
     batches: u64,
-    /// The size of the writer's batches that are not durable yet.
+    /// The number of bytes that have been passed to the writer but are not durable yet.
     writer_bytes: usize,
     /// The time at which the oldest unwritten lazy record was buffered.
     lazy_since: Option<Instant>,
@@ -169,7 +168,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                         .poll_recv_many(context, &mut asked, turn_max)
                         .is_ready()
             };
-            // Report without running an iteration, because an iteration would hide a lost wake-up.
+            // Report resource usage to the simulator without running an iteration. An extra
+            // iteration would do any overlooked work, and so hide a lost wake-up.
             while let Some(simulator) = wakeups.wait(self.next_alarm(), &mut poll_inboxes).await {
                 simulator.report(self.levels());
             }
@@ -272,7 +272,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         Ok(())
     }
 
-    /// Passes due records to the writer, notifies the service, and starts any background work.
+    /// Writes the buffered records if they are due, notifies the service that the iteration has
+    /// ended, and starts any background work that the service requests.
     fn end_turn(&mut self) -> Result<(), Error> {
         if self.is_time_to_write() {
             self.give()?;
@@ -294,7 +295,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
         if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
         {
-            // Append the pending records first, because they must precede the reserved positions.
+            // Append the pending records first. They must precede the log positions that `prepare`
+            // reserves for the snapshot.
             self.give()?;
             self.log
                 .prepare(&self.process, record, &durable, self.log_bytes);
@@ -311,18 +313,18 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels.empty("obsolete blobs", self.obsolete.len());
         levels.empty("replacements of the log", self.replaced_by.iter().len());
         levels.empty("waiting shrinks", self.shrinks.into());
-        // A server of a replicated log has two timers at rest. Other processes have none.
+        // An idle Raft or Multi-Paxos server runs up to two timers. Other idle processes run none.
         levels.at_most("timers", self.process.timer_count() as u64, 2);
         let (bytes, max) = (self.log_bytes as u64, self.log_bytes_max as u64);
-        // The log may exceed its limit: if the last writes arrive during a checkpoint, no later
-        // write triggers the next checkpoint.
+        // Even an idle node's log may exceed its limit. Only a write can trigger a checkpoint, so
+        // records written during the last checkpoint stay in the log until the next write.
         levels.at_most(
             "bytes in the log",
             bytes,
             max.saturating_add(max.max(1 << 13)),
         );
-        // The stored log also contains its checkpoint, so allow for that. A checkpoint is at most
-        // half of `log_bytes_max`.
+        // Unlike `bytes`, the stored size includes the checkpoint. Adding `max` allows for that,
+        // because the limit is always at least twice the checkpoint's size.
         let stored = self.log.blobs.stored_bytes(self.process.me()) as u64;
         levels.at_most("bytes in the stored log", stored, bytes.saturating_add(max));
         self.log.add_levels(&mut levels);
@@ -343,7 +345,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             .min()
     }
 
-    /// Whether an unwritten record is awaited, or lazy records have been buffered for `lazy_max`.
+    /// Whether the buffered records must be written now: one of them is forced, an effect is
+    /// waiting for one, or the oldest has been buffered for `lazy_max`.
     fn is_time_to_write(&mut self) -> bool {
         let is_time = self.process.is_log_awaited()
             || self
@@ -382,7 +385,7 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                     self.batches += 1;
                     self.writer_bytes += bytes;
                 }
-                // Retry in a later iteration. The next finished write triggers one.
+                // Keep the batch, and retry when the next completed write wakes the event loop.
                 Err(Refused::Full(batch)) => self.log.batch = batch,
                 Err(Refused::Ended) => return Err(Error::WriterPanicked),
             }

@@ -20,7 +20,7 @@ use crate::storage::{self, BlobId, DiskSpace};
 /// If a timer is overdue by more than this, the node reads its sockets before firing it.
 const OVERDUE: Duration = Duration::from_millis(20);
 
-/// A write that is durable, or the reason why one has failed.
+/// The outcome of a disk write.
 pub(super) type Written = Result<Finished, Arc<storage::Error>>;
 
 pub(super) enum Finished {
@@ -40,16 +40,17 @@ pub(super) enum Finished {
     Space,
 }
 
-/// Returns whether a message or a request has arrived, and otherwise registers the context's waker.
+/// Returns whether a message or a request has arrived. If not, registers the context's waker.
 type PollInboxes<'a> = dyn FnMut(&mut Context<'_>) -> bool + Send + 'a;
 
 pub(super) struct Wakeups {
     /// The finished writes that the next iteration of the event loop will handle.
     pub(super) done: Vec<Written>,
     written: UnboundedReceiver<Written>,
-    /// A future that reports when postponed writes can resume. `None` once shutdown has begun.
+    /// A future that sends `Finished::Space` whenever postponed writes can resume. It completes
+    /// when shutdown begins, after which this field is `None`.
     running: Option<Rarely<BoxFuture<'static, ()>>>,
-    /// The timer, and the time for which it is set.
+    /// The timer that wakes the event loop, and its deadline.
     alarm: Option<(Pin<Box<Timer>>, Instant)>,
 }
 
@@ -84,8 +85,9 @@ impl Wakeups {
         self.running.is_none()
     }
 
-    /// Waits for the next event, or until `deadline`. Yields to the socket tasks even if an event
-    /// is ready. If a simulator requests the node's levels, returns that simulator at once.
+    /// Waits for the next event, or until `deadline`. Yields even if an event is already pending,
+    /// so that the socket tasks can run. Returns `None`, unless a simulator requests a report of
+    /// the node's resource usage, in which case it returns the simulator immediately.
     pub(super) async fn wait(
         &mut self,
         deadline: Option<Instant>,

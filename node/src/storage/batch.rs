@@ -20,9 +20,10 @@ pub(super) enum Write {
     Begin(Vec<Vec<u8>>),
     /// Reserves this many positions in the log.
     Reserve(u64),
-    /// Fills the reserved positions, and replaces all earlier records as `Begin` does.
+    /// Writes these records to the reserved positions. As with `Begin`, they supersede all earlier
+    /// records.
     Fill(Vec<Vec<u8>>),
-    /// The encoded roster, which is not part of the process's log.
+    /// Stores the encoded roster (the cluster's member list), outside the process's log.
     Roster(Vec<u8>),
 }
 
@@ -47,7 +48,7 @@ impl Batch {
         Ok(())
     }
 
-    /// Replaces a process's log with the fewest records that reproduce `durable`.
+    /// Replaces a process's log with the fewest records needed to restore the state `durable`.
     ///
     /// # Errors
     ///
@@ -63,9 +64,9 @@ impl Batch {
         Ok(())
     }
 
-    /// Like [`Batch::replace`], but stores only a reference for each record that `blob` maps to a
-    /// blob. Deleting many records is slow, so the old ones stay in the store until
-    /// [`Blobs::delete`](super::Blobs::delete).
+    /// Like [`Batch::replace`], but supports blobs. The closure `blob` is called for each record.
+    /// If it returns a blob id, the log stores that id instead of the record. Deleting many records
+    /// is slow, so the old ones stay in the store until [`Blobs::delete`](super::Blobs::delete).
     ///
     /// # Errors
     ///
@@ -104,14 +105,15 @@ impl Batch {
         Ok(())
     }
 
-    /// Like [`Batch::fill`], for a durable [checkpoint](super::Blobs::checkpoint), which takes one
-    /// position.
+    /// Like [`Batch::fill`], but fills a single reserved position with a reference to a
+    /// [checkpoint](super::Blobs::checkpoint). The checkpoint must already be durable.
     pub fn fill_with_checkpoint(&mut self, process: ProcessId, checkpoint: BlobId) {
         let reference = Reference::Checkpoint(checkpoint).encode();
         self.0.push((process, Write::Fill(vec![reference])));
     }
 
-    /// Stores the cluster's roster. Releases without membership changes then refuse the store.
+    /// Stores the cluster's roster. Releases that predate membership changes refuse to open a store
+    /// that contains one.
     pub(crate) fn keep_roster(
         &mut self,
         process: ProcessId,
@@ -153,7 +155,8 @@ impl Batch {
     }
 }
 
-/// Encodes records. A record that `blob` maps to a blob is encoded as a reference.
+/// Encodes records. If the closure `blob` returns a blob id for a record, a reference to that blob
+/// is encoded instead of the record.
 fn encode_with_blobs<R: Serialize>(
     records: &[R],
     mut blob: impl FnMut(&R) -> Option<BlobId>,

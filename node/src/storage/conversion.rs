@@ -1,7 +1,7 @@
-//! Converts a store to or from format 4.
+//! Converts a store to or from format 4, which keeps the log in a separate file.
 //!
-//! One transaction changes the format, so a crash leaves a valid store in either format. A store of
-//! format 2 or 3 ignores a leftover log file.
+//! The format changes in a single transaction, so after a crash the store is valid in either the
+//! old or the new format. A store in format 2 or 3 ignores a leftover log file.
 
 use std::path::Path;
 
@@ -26,8 +26,9 @@ pub struct Conversion {
 }
 
 impl Store {
-    /// Converts a stopped node's store to format 4, which older releases refuse. Its log file gets
-    /// about `room` bytes. Existing records stay in the tables until they are replaced.
+    /// Converts a stopped node's store to format 4, which older releases cannot open. `room` is the
+    /// approximate number of bytes to preallocate for the log file. Existing records stay in the
+    /// database until the log is next replaced.
     ///
     /// # Errors
     ///
@@ -69,9 +70,9 @@ impl Store {
                 let format = roster.map_or(FORMAT, |_| FORMAT_WITH_ROSTER);
                 tables::commit_twice(&engine.database, |transaction| {
                     transaction.open_table(IDENTITY)?.remove(LOG_KEY)?;
-                    // The high-water mark includes the log file's position, which is lost here.
-                    // Increment the run count, so that the store does not appear to be behind its
-                    // mark.
+                    // The high-water mark includes both the number of times that the store was
+                    // opened and the log position. Removing the log file loses the position, so
+                    // increment the count. Otherwise the store would appear to have lost commits.
                     tables::put_number(transaction, OPENED_KEY, store.opened + 1)?;
                     tables::put_number(transaction, FORMAT_KEY, format)
                 })?;

@@ -10,13 +10,13 @@ use super::overlay::Overlay;
 use super::{Disk, Error};
 use crate::environment::{Access, file_system};
 
-/// The name of the file with a store's tables.
+/// The name of the database file, which holds a store's tables.
 pub const FILE_NAME: &str = "quorate.redb";
 /// The name of the log file, in store format 4.
 pub const LOG_FILE_NAME: &str = "quorate.wal";
 /// The name of the file with the store's high-water mark. See [`Error::LostCommit`].
 pub const MARK_FILE_NAME: &str = "quorate.mark";
-/// The temporary name of the tables' file while the store is being created.
+/// The temporary name of the database file while the store is being created.
 const UNFINISHED: &str = "quorate.redb.unfinished";
 /// The names of the configuration copies that a node keeps beside its store. They hold no
 /// replicated data, so they do not prevent the creation of a store.
@@ -26,8 +26,8 @@ const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 /// overwritten, because it holds no acknowledged data.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     let names = file_system().prepare_directory(directory)?;
-    // A log file counts as a leftover only if the unfinished database file is there too. Otherwise
-    // it may hold the data of a node that has run.
+    // A log file is known to come from an interrupted creation only if the unfinished database file
+    // is there too. Otherwise it may hold real data, and must not be overwritten.
     let is_unfinished = names.iter().any(|name| name == UNFINISHED);
     let is_leftover = |name: &str| is_leftover(name) || (is_unfinished && name == LOG_FILE_NAME);
     if !(names.iter()).all(|name| name.to_str().is_some_and(is_leftover)) {
@@ -39,16 +39,16 @@ pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     }
 }
 
-/// Whether a file with this name may be in the directory of a new store.
+/// Whether a store may be created in a directory that already contains a file with this name.
 fn is_leftover(name: &str) -> bool {
     let finished = name.strip_suffix(".unfinished").unwrap_or(name);
     [UNFINISHED, MARK_FILE_NAME].contains(&name) || COPIES.contains(&finished)
 }
 
-/// Creates an empty log file. The caller must hold the lock on the tables.
+/// Creates an empty log file. The caller must hold the lock on the database file.
 pub(super) fn create_log(directory: &Path) -> Result<Box<dyn Disk>, Error> {
-    // Make the database file's directory entry durable first. A log file that survived a crash on
-    // its own would look like a damaged store.
+    // Make the database file's directory entry durable first. Otherwise a crash could leave only
+    // the log file, which would look like a damaged store.
     file_system().sync_directory(directory)?;
     Ok(file_system().open(&directory.join(LOG_FILE_NAME), Access::Overwrite)?)
 }
@@ -68,19 +68,19 @@ pub(super) fn remove_log(directory: &Path) -> Result<(), Error> {
     }
 }
 
-/// Removes the files of a store that cannot be created.
+/// Removes a store's files after its creation has failed.
 pub(super) fn abandon(directory: &Path) -> Result<(), Error> {
     remove_log(directory)?;
     Ok(file_system().remove(&directory.join(UNFINISHED))?)
 }
 
-/// Renames the tables' file to its final name, after the log file's directory entry is durable.
+/// Makes the log file's directory entry durable, and then gives the database file its final name.
 pub(super) fn finish(directory: &Path) -> Result<(), Error> {
     file_system().sync_directory(directory)?;
     Ok(file_system().rename(&directory.join(UNFINISHED), &directory.join(FILE_NAME))?)
 }
 
-/// Opens the tables of an existing store.
+/// Opens the database file of an existing store.
 pub(super) fn open(directory: &Path, access: Access) -> Result<Box<dyn Disk>, Error> {
     let exists = |name: &str| match file_system().file_id(&directory.join(name)) {
         Err(error) if is_missing(&error) => Ok(false),

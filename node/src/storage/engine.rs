@@ -1,4 +1,4 @@
-//! The files of an open store, which its writer shares with the thread that writes blobs.
+//! The files of an open store. They are shared by the log writer and the blob thread.
 
 use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
@@ -30,7 +30,8 @@ impl Engine {
         Ok(transaction.commit()?)
     }
 
-    /// Changes the identity table durably, and records how long the log is.
+    /// Durably commits a change to the identity table, along with the log file's end position, if
+    /// any.
     pub(super) fn save(
         &self,
         change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
@@ -42,14 +43,14 @@ impl Engine {
     }
 }
 
-/// Locks the engine for a read or a write.
+/// Takes the shared lock, which is enough for both reads and writes.
 pub(super) fn shared(engine: &RwLock<Engine>) -> RwLockReadGuard<'_, Engine> {
     // Poisoning can be ignored, because redb itself refuses further transactions if a panic has
     // left it inconsistent.
     engine.read().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Locks the engine for shrinking or a conversion.
+/// Takes the exclusive lock, which is needed to shrink the files or convert their format.
 pub(super) fn exclusive(engine: &RwLock<Engine>) -> RwLockWriteGuard<'_, Engine> {
     engine.write().unwrap_or_else(PoisonError::into_inner)
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Batch, Write, record};
 
-/// One change of a store. Its encoding is part of store format 4.
+/// A single change to a store. Its encoding is part of store format 4.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Entry {
     /// A record, or a reserved position.
@@ -25,10 +25,10 @@ pub(super) enum Entry {
     Roster(Bytes),
 }
 
-/// The beginning of a process's log. All earlier records are replaced.
+/// Marks the new start of a process's log. All earlier records become obsolete.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Begin {
-    /// The number of the first record.
+    /// The sequence number of the log's first record.
     pub(super) first: u64,
     /// The records that fill the reserved positions, starting at `first`.
     pub(super) head: Vec<Bytes>,
@@ -40,7 +40,7 @@ impl Begin {
         Self { first, head }
     }
 
-    /// The number of the first record after the head.
+    /// The sequence number of the first record after those in `head`.
     pub(super) fn after_head(&self) -> u64 {
         self.first + self.head.len() as u64
     }
@@ -50,9 +50,9 @@ impl Begin {
 /// replaced.
 #[derive(Debug, Default)]
 pub(super) struct Numbering {
-    /// The number of each process's next record.
+    /// The next sequence number for each process.
     pub(super) next: BTreeMap<u16, u64>,
-    /// The first number of each process's latest reservation.
+    /// For each process, the sequence number at which its latest reservation starts.
     reserved: BTreeMap<u16, u64>,
 }
 

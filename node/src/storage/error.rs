@@ -36,7 +36,7 @@ pub enum Error {
                 .expected.cluster,
                 .expected.protocol)]
     Foreign {
-        /// The identity that the store names.
+        /// The identity recorded in the store.
         found: Identity,
         /// The identity of the node that tried to open the store.
         expected: Identity,
@@ -53,13 +53,14 @@ pub enum Error {
         /// The node.
         node: ProcessId,
     },
-    /// The stores in the cluster file have changed since the node first ran.
+    /// The cluster file's `disks` list, which identifies each node's store, has changed since this
+    /// node first ran.
     #[error(
         "the cluster file lists different `disks` than when this node first ran: restore the \
          original file"
     )]
     OtherDisks,
-    /// A setting on which safety depends differs from its stored value.
+    /// A safety-critical setting differs from the value recorded in the store.
     #[error(
         "this data belongs to a cluster with {setting} = {kept}, not {given}: undo the change, because it could lose acknowledged writes or weaken consistency"
     )]
@@ -77,7 +78,7 @@ pub enum Error {
          {FORMAT_WITH_LOG}: run the version that wrote it"
     )]
     Format {
-        /// The format of the store; 0 if the store names none.
+        /// The store's format, or 0 if none is recorded.
         found: u64,
     },
     /// A store of format 4 was opened without its log file.
@@ -121,14 +122,15 @@ pub enum Error {
     /// Durable data is missing or damaged.
     #[error("the data is damaged ({0})")]
     Damaged(String),
-    /// The store is behind its high-water mark: its last commit is damaged, or the file is an older
-    /// copy, which may lack any number of commits. [`Store::gap`](super::Store::gap) measures the
-    /// loss. The store opens once [`MARK_FILE_NAME`](super::MARK_FILE_NAME) is deleted.
+    /// The store lacks commits that its high-water mark records as synced. Either the last commit
+    /// is damaged, or the file is an older copy, which may lack any number of commits.
+    /// [`Store::gap`](super::Store::gap) measures the loss. To open the store anyway, delete
+    /// [`MARK_FILE_NAME`](super::MARK_FILE_NAME).
     #[error(
         "the data is damaged or an older copy: it lacks writes that were synced and may have been acknowledged"
     )]
     LostCommit,
-    /// A file of an open store is no longer in its directory.
+    /// One of the store's files was removed, moved or replaced while the store was open.
     #[error("a file of the store was removed, moved or replaced while the node was running")]
     Removed,
     /// The disk has too little free space for the preallocation.
@@ -137,9 +139,9 @@ pub enum Error {
          or preallocate less"
     )]
     NoRoom {
-        /// The bytes to be preallocated.
+        /// The number of bytes to preallocate.
         room: u64,
-        /// The free bytes.
+        /// The disk's free space, in bytes.
         free: u64,
     },
     /// The store is already open.

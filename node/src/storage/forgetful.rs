@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use redb::StorageBackend;
 
-/// The bytes that a disk writes atomically.
+/// The unit of atomic disk writes, in bytes.
 const SECTOR: usize = 512;
-/// The bytes that the page cache evicts together.
+/// The unit of page cache eviction, in bytes.
 const PAGE: usize = 4096;
 
 /// An in-memory disk. Unsynced writes are readable, but [`ForgetfulDisk::crash`] may lose or tear
@@ -23,7 +23,7 @@ pub struct ForgetfulDisk(Arc<Mutex<Contents>>);
 pub enum Survives {
     /// The whole write survives.
     Whole,
-    /// The write is torn: at most this many of its first bytes survive.
+    /// The write is torn: only a prefix of at most this many bytes survives.
     Prefix(usize),
     /// The write is lost.
     Not,
@@ -42,9 +42,9 @@ struct Contents {
     synced: Vec<u8>,
     /// The operations since the last sync, in order.
     unsynced: Vec<Operation>,
-    /// How many more operations succeed.
+    /// The number of operations that may still succeed. `None` means no limit.
     operations_left: Option<usize>,
-    /// How many more syncs succeed.
+    /// The number of syncs that may still succeed. `None` means no limit.
     syncs_left: Option<usize>,
     /// The disk's capacity in bytes. `None` means no limit.
     room: Option<u64>,
@@ -107,11 +107,12 @@ impl ForgetfulDisk {
     }
 
     fn contents(&self) -> MutexGuard<'_, Contents> {
-        // A panic can occur only between operations, so the contents are consistent.
+        // Poisoning can be ignored, because a panic never leaves an operation half applied.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Simulates a power cut: after this many further writes, resizes or syncs, all of them fail.
+    /// Simulates a power cut: allows this many more operations (writes, resizes or syncs), and
+    /// fails all later ones.
     pub fn fail_after(&self, operations: usize) {
         self.contents().operations_left = Some(operations);
     }
@@ -136,18 +137,18 @@ impl ForgetfulDisk {
         self.contents().syncs
     }
 
-    /// How many writes are not synced.
+    /// The number of writes and resizes that have not been synced yet.
     pub fn unsynced(&self) -> usize {
         self.contents().unsynced.len()
     }
 
-    /// All bytes that a reader sees.
+    /// The disk's current contents, including unsynced writes.
     pub fn bytes(&self) -> Vec<u8> {
         self.contents().now.clone()
     }
 
-    /// Keeps some unsynced sectors from ever reaching the disk, although reads still return them.
-    /// `is_lost` decides for each sector of each unsynced write.
+    /// Prevents some unsynced sectors from ever reaching the disk, although reads still return
+    /// them. `is_lost` is called for each sector of each unsynced write, to select those sectors.
     ///
     /// Linux does this when a sync fails: it marks the pages as clean, so later syncs skip them.
     /// Calling this before a [crash](Self::crash) simulates torn writes in which an arbitrary

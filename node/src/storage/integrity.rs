@@ -1,7 +1,7 @@
 //! Detects that a file of an open store was removed or truncated, and remembers any damage.
 //!
-//! Writes to a removed or truncated file still succeed. The store therefore compares its files'
-//! inodes and lengths with the directory before each acknowledgement.
+//! Writes to a removed or truncated file still succeed. Before acknowledging a write, the store
+//! therefore looks up each file by its path, and checks that the inode and length are as expected.
 
 use std::io;
 use std::ops::Bound;
@@ -14,7 +14,7 @@ use redb::BackendError;
 use super::{Disk, Error, FILE_NAME, LOG_FILE_NAME};
 use crate::environment::{file_system, sleep};
 
-/// The time between two checks of a store that is not being written.
+/// The interval between periodic checks, which detect damage even while the store is idle.
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The expected length of a file. The write lock is held while the file is resized.
@@ -23,7 +23,7 @@ type Length = Arc<RwLock<u64>>;
 /// Reports whether an open store is intact.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Integrity {
-    /// The first damage that was found.
+    /// A description of the first damage that was detected.
     damage: Arc<OnceLock<String>>,
     tables: Length,
     log: Length,
@@ -80,7 +80,8 @@ impl Integrity {
         self.files.first()?.path.parent()
     }
 
-    /// Records damage, so that the store stops writing. The result converts to [`Error::Damaged`].
+    /// Records damage, which stops further writes. The returned error converts to
+    /// [`Error::Damaged`].
     pub(super) fn report(&self, damage: String) -> io::Error {
         let first = self.damage.get_or_init(|| damage);
         io::Error::new(io::ErrorKind::InvalidData, first.clone())
@@ -127,7 +128,7 @@ impl Integrity {
     }
 }
 
-/// Forwards redb's methods for file locks to the field `disk`.
+/// Implements redb's file locking methods by forwarding them to `self.disk`.
 macro_rules! forward_locks {
     () => {
         forward_locks! {
@@ -154,8 +155,8 @@ struct WatchedDisk {
 }
 
 impl WatchedDisk {
-    /// Runs an operation that resizes the file. Checks for truncation first, because the operation
-    /// would hide it.
+    /// Runs an operation that resizes the file. First checks whether another program has truncated
+    /// the file, because resizing would erase the evidence.
     fn resize(&self, to: u64, change: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
         let mut length = self.length.write().unwrap_or_else(PoisonError::into_inner);
         if self.disk.len()? < *length {

@@ -1,7 +1,7 @@
 //! Keeps background writes within the space that [`DiskSpace`] grants them.
 //!
 //! A blob is written only if its estimated size fits. The free space is checked again before each
-//! part, because the estimate can be wrong, and other programs or nodes may share the disk.
+//! transaction, because the estimate can be wrong, and other programs or nodes may share the disk.
 
 use std::sync::RwLock;
 
@@ -22,14 +22,14 @@ const GAIN_MIN: Tunable = Tunable::new("gain of a compaction", 1 << 16, 1 << 20)
 /// A permission to write, which holds as long as the disk's free space stays above a minimum.
 pub(super) struct Allowance<'a> {
     space: &'a DiskSpace,
-    /// The free bytes that must remain.
+    /// The number of bytes that must remain free.
     floor: u64,
     /// A margin for unsynced writes that the file system may not have counted yet, in bytes.
     slack: u64,
 }
 
 impl<'a> Allowance<'a> {
-    /// Grants the space for `size` further bytes in the tables.
+    /// Requests permission to add `size` bytes to the database. Fails if the disk is too full.
     fn request(engine: &Engine, space: &'a DiskSpace, size: u64) -> Result<Self, Error> {
         let (free, slack) = (space.free(), size.min(unsynced_bytes_max()));
         let growth = size + size / 64 + OVERHEAD;
@@ -58,9 +58,9 @@ impl<'a> Allowance<'a> {
     }
 }
 
-/// Grants the space for a blob of `size` bytes. If the disk is too full, this shrinks the store's
-/// files and tries again, but only if shrinking would make the blob fit or help to refill the
-/// reserve.
+/// Requests permission to write a blob of `size` bytes. If the disk is too full, this shrinks the
+/// store's files and tries again, but only if shrinking would make the blob fit or help to restore
+/// the disk's free-space reserve.
 pub(super) fn admit<'a>(
     engine: &RwLock<Engine>,
     space: &'a DiskSpace,
@@ -82,8 +82,8 @@ pub(super) fn admit<'a>(
     Err(Error::NoRoom { room, free })
 }
 
-/// Returns unused space to the file system. The log file shrinks only if the disk has enough space
-/// to move its records to the tables.
+/// Returns unused space to the file system. Shrinking the log file moves its records to the
+/// database, so that step is skipped if the disk has no space for them.
 pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
     let (begin, engine) = (now(), &mut *exclusive(engine));
     let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
@@ -96,9 +96,9 @@ pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), E
     Ok(())
 }
 
-/// Whether the disk has space to move records of this size from the log file to the tables. The
-/// size is doubled, because pages may be half empty. A small amount is always allowed, because
-/// moving it frees the log's space.
+/// Whether the disk has enough space to move records of this total size from the log file to the
+/// database. Twice their size is required, because database pages may be half empty. A small move
+/// is always allowed, because it frees space in the log file.
 pub(super) fn records_fit(engine: &Engine, space: &DiskSpace, bytes: u64) -> Result<bool, Error> {
     if bytes < OVERHEAD / 8 {
         return Ok(true);

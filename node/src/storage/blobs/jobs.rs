@@ -23,7 +23,7 @@ pub(super) enum Job {
     Write(Order, Source),
     /// Write the postponed blobs, if the disk now has the space.
     Resume,
-    /// Delete these blobs, and all records that were replaced durably.
+    /// Delete these blobs, and all old log records whose replacement is durable.
     Delete(Vec<BlobId>),
     Shrink,
 }
@@ -39,7 +39,7 @@ pub(super) struct Jobs {
     pub(super) space: DiskSpace,
     pub(super) pace: Pace,
     pub(super) done: Done,
-    /// The blobs that wait for space, each with the free bytes that it needs.
+    /// The blobs that are waiting for disk space, each with the number of free bytes that it needs.
     pub(super) postponed: Vec<(Order, Source, u64)>,
 }
 
@@ -140,7 +140,7 @@ impl Queue {
     }
 }
 
-/// Computes a checkpoint by replaying the log up to the reserved position.
+/// Computes a checkpoint by replaying the log up to the position reserved for that checkpoint.
 pub(super) fn fold<D: DiskState>(
     engine: &Engine,
     process: ProcessId,

@@ -32,7 +32,7 @@ impl BlobId {
         self.0 + 1
     }
 
-    /// Encodes the id as it appears in a reference, after the version byte.
+    /// Encodes the id for a blob reference in the log, where it follows the version byte.
     pub(super) fn to_bytes(self) -> [u8; size_of::<u64>()] {
         self.0.to_le_bytes()
     }
@@ -55,7 +55,7 @@ pub struct Blob<R> {
 #[derive(Clone, Debug)]
 struct Order {
     id: BlobId,
-    /// Whether the thread pauses between parts, to leave the disk to the log half of the time.
+    /// Whether the write is throttled, so that the disk is free for log writes half of the time.
     in_background: bool,
     /// Cleared to cancel the write.
     is_wanted: Arc<AtomicBool>,
@@ -92,9 +92,9 @@ pub struct Blobs<R> {
 }
 
 impl<R: Data> Blobs<R> {
-    /// Starts the background thread. `known` has the blobs that [`Store::read_log`] returned.
-    /// `done` is called with a blob's size in bytes once the blob is durable, or with the error of
-    /// a failed write.
+    /// Starts the background thread. `known` lists the existing blobs, as returned by
+    /// [`Store::read_log`]. The callback `done` receives each new blob's size in bytes once the
+    /// blob is durable, or the error if the write fails.
     ///
     /// # Panics
     ///
@@ -107,7 +107,7 @@ impl<R: Data> Blobs<R> {
         Self::within(DiskSpace::default(), store, known, done)
     }
 
-    /// Like [`Blobs::new`]. A blob for which the disk lacks space waits until [`Blobs::resume`].
+    /// Like [`Blobs::new`], but postpones blobs that do not fit on disk until [`Blobs::resume`].
     pub(crate) fn within(
         space: DiskSpace,
         store: &Store,
@@ -139,8 +139,8 @@ impl<R: Data> Blobs<R> {
         }
     }
 
-    /// Starts writing a record as a blob, unless that blob exists, and returns its id. With
-    /// `in_background`, the write is throttled in favour of the log.
+    /// Starts writing a record as a blob, and returns the blob's id. Reuses any blob that already
+    /// holds an equal record. If `in_background` is set, the write is throttled to favour the log.
     pub fn write(&mut self, record: &R, in_background: bool) -> BlobId {
         let is_same = |blob: &&Blob<R>| blob.record.as_ref() == Some(record);
         if let Some(blob) = self.blobs.iter().find(is_same) {
@@ -172,12 +172,12 @@ impl<R: Data> Blobs<R> {
         id
     }
 
-    /// Tries again to write the blobs that wait for space.
+    /// Retries the blob writes that were postponed for lack of disk space.
     pub(crate) fn resume(&self) {
         self.writer.send(Job::Resume);
     }
 
-    /// Stops writing a blob to which no log will refer, and deletes it.
+    /// Stops writing a blob and deletes it. The log must not refer to the blob, now or later.
     pub fn cancel(&mut self, id: BlobId) {
         let removed = self.remove(|other| other == id);
         self.delete(removed);
@@ -199,8 +199,8 @@ impl<R: Data> Blobs<R> {
         blobs.all(|blob| blob.is_durable)
     }
 
-    /// Removes and returns all blobs except `ids`. The removed blobs stay in the store until
-    /// [`Blobs::delete`].
+    /// Stops tracking the blobs that are not listed in `ids`, and returns them. They stay on disk
+    /// until they are passed to [`Blobs::delete`].
     pub fn keep(&mut self, ids: &[BlobId]) -> Vec<Blob<R>> {
         self.remove(|id| !ids.contains(&id))
     }
@@ -211,8 +211,8 @@ impl<R: Data> Blobs<R> {
         removed.collect()
     }
 
-    /// Deletes these blobs and all durably replaced records, in the background. The durable log
-    /// must no longer refer to the blobs.
+    /// Deletes these blobs in the background, along with all old log records whose replacement is
+    /// durable. The durable log must no longer refer to the blobs.
     pub fn delete(&self, blobs: Vec<Blob<R>>) {
         let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
@@ -233,8 +233,8 @@ impl<R: Data> Blobs<R> {
             && let Ok((blobs, replaced)) = table::count(&shared(&engine))
         {
             levels.at_most("blobs on disk", blobs as u64, self.blobs.len() as u64);
-            // Allow a small amount, because frames that contain only a roster count as replaced if
-            // they precede all records.
+            // The limit is not zero, because roster-only frames at the start of the log file are
+            // also counted as replaced records.
             levels.at_most("bytes of replaced records", replaced, 1 << 11);
         }
     }

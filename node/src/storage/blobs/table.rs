@@ -1,4 +1,4 @@
-//! The table of blobs. Blobs are written and deleted in parts, so that other writes need not wait.
+//! The blob table. Writes and deletions use small transactions, so that log writes can interleave.
 
 use std::io;
 use std::ops::Range;
@@ -21,10 +21,10 @@ use crate::storage::log::Log;
 use crate::storage::tables::{self, BEGINS, PIECE, RECORDS};
 use crate::storage::{DiskSpace, Error, record};
 
-/// The most entries that one transaction deletes. It is large, so that deletion keeps up with a log
-/// of many short records.
+/// The maximum number of rows deleted in one transaction. It is large so that deletion can keep up
+/// with a log of many short records.
 const DELETED_MAX: Tunable = Tunable::new("entries in a deletion", 8, 1 << 11);
-/// The size of deleted entries at which a transaction ends, in bytes.
+/// A transaction is committed once it has deleted this many bytes.
 const DELETED_BYTES_MAX: Tunable = Tunable::new("bytes in a deletion", 1 << 10, 2 << 20);
 /// The number of pieces that are written before throttling begins, so that a small blob is not
 /// delayed.
@@ -43,13 +43,13 @@ fn next_durability(unsynced: &mut usize) -> Durability {
     }
 }
 
-/// Throttles background work to half of the disk's time. The flag is cleared at shutdown, which
-/// ends the throttling.
+/// Throttles background work so that it uses the disk at most half of the time. The flag enables
+/// throttling, and is cleared at shutdown.
 #[derive(Clone, Debug)]
 pub(super) struct Pace(pub(super) Arc<AtomicBool>);
 
 impl Pace {
-    /// Pauses in proportion to the time spent on the part that started at `begin`.
+    /// Sleeps in proportion to the duration of the last transaction, which started at `begin`.
     fn pause(&self, begin: Instant) {
         if self.0.load(Ordering::Relaxed) {
             block_for(elapsed(begin) * PAUSE);
@@ -57,7 +57,7 @@ impl Pace {
     }
 }
 
-/// A record or a checkpoint of any protocol.
+/// The type-erased contents of a blob: a record or a checkpoint.
 pub(super) trait Contents: Send {
     /// The size of the encoding, in bytes.
     fn size(&self) -> Result<usize, Error>;
@@ -119,7 +119,7 @@ pub(super) struct Parts<'a> {
 }
 
 impl Parts<'_> {
-    /// Writes the first `length` bytes.
+    /// Moves the first `length` bytes of the buffer to the table, in one transaction.
     fn commit(&mut self, length: usize, durability: Durability) -> Result<(), Error> {
         self.allowance.check()?;
         let mut transaction = self.database.begin_write()?;
@@ -173,7 +173,7 @@ pub(super) fn delete(database: &Database, BlobId(id): BlobId, pace: &Pace) -> Re
     delete_range(database, BLOBS, (id, 0)..(id + 1, 0), pace)
 }
 
-/// Deletes entries, a part at a time.
+/// Deletes a range of keys in small transactions, with a pause after each.
 fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
     database: &Database,
     table: TableDefinition<'_, K, &'static [u8]>,
@@ -212,7 +212,7 @@ fn delete_range<K: for<'a> Key<SelfType<'a> = K> + Clone>(
     }
 }
 
-/// Deletes the records that were replaced, a part at a time, like [`delete`].
+/// Deletes the old records that a log replacement has superseded. Throttled like [`delete`].
 pub(super) fn delete_replaced(
     engine: &Engine,
     space: &DiskSpace,
@@ -230,7 +230,7 @@ pub(super) fn delete_replaced(
     Ok(())
 }
 
-/// Deletes the records that were replaced, without pauses.
+/// Like `delete_replaced`, but without throttling.
 pub(in crate::storage) fn delete_replaced_now(engine: &Engine) -> Result<(), Error> {
     delete_replaced(
         engine,
@@ -239,7 +239,7 @@ pub(in crate::storage) fn delete_replaced_now(engine: &Engine) -> Result<(), Err
     )
 }
 
-/// The bytes of a blob.
+/// Reads a blob. Returns `None` if it does not exist, or if there is a gap between its pieces.
 pub(in crate::storage) fn read(
     transaction: &ReadTransaction,
     BlobId(id): BlobId,
@@ -263,7 +263,7 @@ pub(in crate::storage) fn create_tables(transaction: &WriteTransaction) -> Resul
     Ok(())
 }
 
-/// All blobs, in order.
+/// The ids of all stored blobs, in ascending order.
 pub(in crate::storage) fn all(database: &Database) -> Result<Vec<BlobId>, Error> {
     let table = database.begin_read()?.open_table(BLOBS)?;
     let mut blobs = Vec::new();
@@ -276,7 +276,7 @@ pub(in crate::storage) fn all(database: &Database) -> Result<Vec<BlobId>, Error>
     Ok(blobs)
 }
 
-/// The number of blobs, and the bytes of replaced records that still take space.
+/// Returns the number of blobs, and the size in bytes of the replaced records not yet deleted.
 pub(super) fn count(engine: &Engine) -> Result<(usize, u64), Error> {
     let transaction = engine.database.begin_read()?;
     let records = transaction.open_table(RECORDS)?;

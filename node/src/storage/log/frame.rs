@@ -4,13 +4,13 @@
 //! payload's XXH3 hash, which is seeded with the tag. The payload is a postcard list of entries.
 //! Zeros pad the frame to a multiple of eight bytes.
 //!
-//! The tag is the frame's position XOR the store's secret salt. A frame is therefore valid at only
-//! one position, so recycled space holds no valid frame, and no client can write a value that
-//! resembles one.
+//! The tag is the frame's log position XOR the store's secret salt. Positions are never
+//! reused, so an old frame in recycled space is never valid. Clients do not know the salt, so they
+//! cannot write a value that passes for a frame.
 //!
-//! Recovery stops at the first invalid frame, and searches the remaining space for a later tag.
-//! Finding one proves that the frame was damaged, and not torn by a crash. This is why checksums
-//! are not chained: a chain could not be verified past the damage.
+//! Recovery stops at the first invalid frame, and searches the remaining space for a valid tag. A
+//! crash can tear only the last frame, so a later tag proves that the invalid frame was damaged.
+//! This is why checksums are not chained: a chain could not be verified past the damage.
 
 use std::io::{self, BufReader, Read};
 use std::ops::Range;

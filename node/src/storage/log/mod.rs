@@ -1,10 +1,10 @@
 //! The log file of store format 4. A batch costs one write and one `fdatasync`, and a further write
 //! if its frame continues in another segment.
 //!
-//! The contents of a store are its tables, followed by the [frames](frame) of this file. The file
-//! is filled with zeros before it is used, so a sync changes no metadata of the file system. Once a
-//! process's records are replaced, their [segments] are recycled. The tables hold the [`Layout`],
-//! which changes only when space is added or recycled.
+//! To read a store, start from its database tables and apply the [frames](frame) of this file. The
+//! file is filled with zeros before use, so a sync need not update file system metadata. Once a
+//! process's records are replaced, the [segments] that held them are recycled. The tables hold the
+//! [`Layout`], which changes only when space is added or recycled.
 //!
 //! The log ends at its first invalid frame. A frame is written only after the previous one is
 //! synced, so a crash can tear only the last. An invalid frame is therefore reported as damage if
@@ -38,8 +38,8 @@ mod summary;
 
 /// The file grows by multiples of this many bytes.
 const PAGE: u64 = 1 << 12;
-/// The limit on the bytes that are added when a full file doubles in size. Growth is limited,
-/// because a batch has to wait for it.
+/// A full file doubles in size, but grows by at most this many bytes unless a frame needs more. The
+/// limit keeps the delay short for the batch that is waiting for the space.
 const GROWTH_MAX: Tunable = Tunable::new("growth of the log file", 1, 2 << 20);
 /// The size of each write of zeros during preallocation, in bytes. Larger writes would slow later
 /// syncs: the page cache groups data that is written together, and scans the whole group when a
@@ -51,7 +51,7 @@ const ZEROS: Tunable = Tunable::new("zeros in a write", 1 << 12, 1 << 16);
 struct Layout {
     salt: u64,
     segments: Segments,
-    /// The end of the log when the layout was stored. The log can be longer, but not shorter.
+    /// The log's end position when this layout was saved. A log that ends earlier is damaged.
     synced: u64,
 }
 
@@ -63,7 +63,8 @@ struct State {
     summary: Summary,
     /// The position of the last frame.
     last: Option<u64>,
-    /// Whether a change of the layout has failed. A restart may then find either layout.
+    /// Whether saving a new layout has failed. If so, the disk may hold either the old or the new
+    /// layout, so further writes are refused.
     has_failed: bool,
 }
 
@@ -74,14 +75,14 @@ pub(super) struct Log {
     integrity: Integrity,
     /// Held by a [`View`], so that its frames are not recycled.
     reading: Mutex<()>,
-    /// Serialises changes of the layout. It is held from reading the old segments until the new
-    /// ones are durable.
+    /// Serialises layout changes. Held from before the old segment list is read until the new list
+    /// is durable.
     resizing: Mutex<()>,
     /// This lock is never held during I/O.
     state: Mutex<State>,
 }
 
-/// The durable frames at one moment.
+/// A consistent view of the frames that were durable when it was created.
 pub(super) struct View<'a> {
     log: &'a Log,
     state: State,
@@ -89,8 +90,8 @@ pub(super) struct View<'a> {
 }
 
 impl Log {
-    /// Preallocates an empty file. The log belongs to a store once its layout is
-    /// [saved](Self::save).
+    /// Creates a log in an empty file, and preallocates about `room` bytes. The log becomes part of
+    /// a store only once its layout is [saved](Self::save).
     pub(super) fn create(
         file: Box<dyn Disk>,
         room: u64,
@@ -171,7 +172,7 @@ impl Log {
         lock(&self.state).layout.synced
     }
 
-    /// The bytes of the file that frames occupy, and those that are preallocated or recycled.
+    /// Returns the number of bytes occupied by frames, and the number available for new frames.
     pub(super) fn used_and_spare(&self) -> (u64, u64) {
         let Layout {
             segments, synced, ..
@@ -202,7 +203,8 @@ impl Log {
 
     /// Appends one frame, and syncs it.
     pub(super) fn append(&self, database: &Database, entries: Vec<Entry>) -> Result<(), Error> {
-        // This copy stays valid, because concurrent recycling never remaps the free positions.
+        // Another thread may recycle segments meanwhile. This copy of the layout is still safe to
+        // use, because recycling never changes the file offsets of unwritten positions.
         let mut layout = self.layout()?;
         self.check_last_frame(&layout)?;
         let frame = frame::encode(layout.salt, layout.synced, &entries)?;
@@ -231,7 +233,8 @@ impl Log {
         }
     }
 
-    /// Adds space up to this position, unless recycling has provided it meanwhile.
+    /// Grows the file so that the log can reach the position `limit`, unless recycling has freed
+    /// enough space in the meantime.
     fn grow(&self, database: &Database, limit: u64) -> Result<(), Error> {
         self.change(database, |_, segments| {
             if let missing @ 1.. = limit.saturating_sub(segments.limit()) {
@@ -242,7 +245,7 @@ impl Log {
         })
     }
 
-    /// Commits a change of the tables, together with the layout.
+    /// Commits a change to the tables, and saves the current layout in the same transaction.
     pub(super) fn save(
         &self,
         database: &Database,
@@ -272,8 +275,9 @@ impl Log {
     /// Recycles the frames that became obsolete when a process last replaced its log. These are the
     /// frames before that process's first live record.
     ///
-    /// Other processes' live records in those frames move to the tables, as do the records in
-    /// reserved positions. Does nothing unless `fits` accepts their size in bytes.
+    /// Those frames may still hold live records of other processes. These are moved to the tables,
+    /// as are the records in reserved positions. The closure `fits` receives the number of bytes to
+    /// move. If it returns `false`, nothing is recycled.
     pub(super) fn recycle(
         &self,
         database: &Database,
@@ -293,7 +297,7 @@ impl Log {
         })
     }
 
-    /// The bytes that [`Log::recycle`] would free.
+    /// The number of bytes that [`Log::recycle`] would free.
     pub(super) fn recyclable(&self) -> Result<u64, Error> {
         let view = self.view();
         let Some(replaced) = view.state.summary.replaced else {
@@ -318,8 +322,8 @@ impl View<'_> {
         &self.state.summary
     }
 
-    /// Visits the entries of each frame. Returns the position of the frame at which `visit` breaks,
-    /// or else the end of the log.
+    /// Calls `visit` with the entries of each frame, until it returns `Break`. Returns the position
+    /// of that frame, or the end of the log if it never does.
     pub(super) fn visit(
         &self,
         mut visit: impl FnMut(Vec<Entry>) -> Result<ControlFlow<()>, Error>,
@@ -343,9 +347,9 @@ impl View<'_> {
         }
     }
 
-    /// Finds the first frame with a live record of the process `until`. Returns its position, or
-    /// the end of the log if there is no such frame. Also returns the entries that must move to the
-    /// tables before the earlier frames can be discarded.
+    /// Scans the log for the first frame that holds a live record of the process, if one is
+    /// given. Returns that frame's position, or else the end of the log. Also returns the entries
+    /// that must be moved to the tables before the earlier frames can be discarded.
     fn live_entries(&self, until: Option<u16>) -> Result<(u64, Vec<Entry>), Error> {
         let summary = self.summary();
         let mut live = Vec::from_iter(summary.entries());
@@ -361,7 +365,7 @@ impl View<'_> {
     }
 }
 
-/// Adds a segment of durable zeros.
+/// Extends the file with a zero-filled segment, and syncs it.
 fn preallocate(file: &dyn Disk, segments: &mut Segments, bytes: u64) -> io::Result<()> {
     let step = ZEROS.get() as u64;
     let (start, zeros) = (segments.capacity(), vec![0; step.min(bytes) as usize]);
