@@ -1,5 +1,5 @@
-//! Snapshots: they replace the applied part of the log, and are sent to followers that lack it
-//! (§7).
+//! Snapshots (§7). A snapshot replaces the applied prefix of the log, and is sent to followers that
+//! need entries from that prefix.
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9
@@ -9,8 +9,8 @@
 //!            the snapshot
 //! ```
 //!
-//! The log keeps the position at which the snapshot ends, for the consistency check of the entry
-//! after it.
+//! The log remembers the term and index of the snapshot's last entry, because the AppendEntries
+//! consistency check needs them for the first entry after the snapshot.
 //!
 //! Writing a large snapshot is slow, and the server keeps committing meanwhile. Taking a snapshot
 //! and compacting the log are therefore separate requests. The snapshot covers the entries that
@@ -18,9 +18,9 @@
 //!
 //! # Compaction during a transfer
 //!
-//! A leader may take its next snapshot before a follower has received the last one. If the transfer
-//! restarted each time, the follower would never catch up. So the leader keeps sending the earlier
-//! snapshot, and its log keeps a tail: the entries between the two snapshots.
+//! A leader may take a new snapshot while a follower is still receiving the previous one. If the
+//! transfer restarted each time, the follower would never catch up. So the leader keeps sending the
+//! earlier snapshot, and its log retains a *tail*: the entries between the two snapshots.
 //!
 //! ```text
 //! index       1  2  3  4  5  6  7  8  9
@@ -33,8 +33,8 @@
 //! ```
 //!
 //! The tail is at most as large as the latest snapshot, so a follower that is down costs the leader
-//! a bounded amount of memory. A follower needs a longer tail only if clients write faster than it
-//! receives, in which case it cannot catch up anyway. The tail is not kept on disk.
+//! a bounded amount of memory. A longer tail would be needed only if clients wrote faster than the
+//! follower can receive, in which case it could not catch up anyway. The tail is not kept on disk.
 
 use alloc::sync::Arc;
 
@@ -47,8 +47,8 @@ use crate::protocol::ProcessId;
 use crate::replicated_log::{Resend, keep_tail, may_have_missed, size};
 
 impl<C> Log<C> {
-    /// Drops the entries up to `last`, where a snapshot ends. Also drops all later entries, unless
-    /// `keeps_suffix` is set.
+    /// Drops the entries covered by a snapshot that ends at the position `last`. Also drops all
+    /// later entries, unless `keeps_suffix` is set.
     pub(super) fn put_behind(&mut self, last: Position, keeps_suffix: bool) {
         match keeps_suffix {
             true => self.compact(last),
@@ -70,7 +70,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Replaces a prefix of the log with the held snapshot. Takes a snapshot first if none is held.
+    /// Replaces a prefix of the log with the snapshot in `taken`, taking one first if necessary.
     pub(super) fn on_compact(&mut self) {
         if self.state.taken.is_none() {
             self.on_take_snapshot();
@@ -92,7 +92,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// Returns the index after which the log keeps entries although `snapshot` covers them.
+    /// Decides which of the entries covered by `snapshot` to retain for lagging followers. Returns
+    /// the index just before the first retained entry.
     fn keep_tail(&mut self, snapshot: &Arc<Snapshot<M>>) -> Index {
         let (followers, limits) = (self.peers(), &self.protocol.limits);
         let InRole { log, role, .. } = &mut self.state;
@@ -102,7 +103,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         keep_tail(snapshot, limits, &mut role.progress, followers, bytes_after)
     }
 
-    /// Begins to send a follower the latest snapshot: one chunk, until the follower responds.
+    /// Starts sending the latest snapshot to a follower. Only the first chunk is sent until the
+    /// follower responds.
     pub(super) fn begin_snapshot(&mut self, to: ProcessId) {
         if let Some(snapshot) = &*self.state.snapshot {
             let sending = &mut self.state.role.progress[to].sending;
@@ -147,7 +149,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, probe);
     }
 
-    /// A follower has rejected an index, which may be that of a probe.
+    /// Handles a follower's rejection. If it answers a probe for a stalled snapshot transfer, the
+    /// leader probes again or resends a chunk.
     pub(super) fn on_probed(&mut self, from: ProcessId, rejected: Index) {
         if let Sending::Snapshot(sent) = &mut self.state.role.progress[from].sending {
             match sent.on_rejected(rejected) {
@@ -158,8 +161,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Handles a follower's request for the chunk `next`, and sends as many chunks as flow control
-    /// allows. A follower that has restarted requests the first chunk again.
+    /// Handles a follower's request for chunk number `next`, and sends as many chunks as flow
+    /// control allows. A follower that has restarted requests the first chunk again.
     pub(super) fn on_received(&mut self, from: ProcessId, last: Position, next: u64) {
         let sending = &mut self.state.role.progress[from].sending;
         let Sending::Snapshot(sent) = sending else {
@@ -177,7 +180,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
-    /// The leader sends a chunk of its snapshot (Figure 13, InstallSnapshot).
+    /// Handles a snapshot chunk from the leader (Figure 13, InstallSnapshot).
     pub(super) fn on_install_snapshot(
         &mut self,
         leader: ProcessId,
@@ -226,7 +229,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         self.send(leader, response);
     }
 
-    /// Installs a snapshot that is complete. Returns whether the state machine could restore it.
+    /// Installs a fully received snapshot. Returns whether the state machine could restore it.
     fn install(&mut self, snapshot: Snapshot<M>) -> bool {
         let last = snapshot.last;
         let Some(applied) = Applied::restore(&snapshot.chunks) else {
@@ -240,7 +243,7 @@ impl<M: StateMachine, R: Rules> FollowerStep<'_, M, R> {
         *self.state.snapshot = Some(Arc::clone(&snapshot));
         *self.state.applied = applied;
         *self.state.commit = last.index;
-        // Any snapshot that awaits compaction is older than the installed one.
+        // Discard any snapshot that this server took itself, because the installed one is newer.
         *self.state.taken = None;
         self.persist(Record::Snapshot {
             snapshot,

@@ -17,7 +17,7 @@ use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 pub struct State<M: StateMachine> {
     /// The latest term that the server has seen. On disk.
     pub term: Term,
-    /// The candidate that received the server's vote in that term. On disk.
+    /// The candidate that this server voted for in the current term, if any. On disk.
     pub voted_for: Option<ProcessId>,
     /// The entries after the snapshot. On disk.
     pub log: Log<M::Command>,
@@ -29,7 +29,7 @@ pub struct State<M: StateMachine> {
     pub applied: Applied<M>,
     /// A snapshot that the server has taken, but has not yet used to compact its log.
     pub taken: Option<Arc<Snapshot<M>>>,
-    /// The snapshot that the leader of this term is sending.
+    /// The partial snapshot received so far from the current leader, if any.
     pub installing: Option<Installing<M>>,
     /// The server's role in this term.
     pub role: Role<M>,
@@ -46,7 +46,8 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// The leader of this term, if the server `me` knows it. A leader returns itself.
+    /// The leader of the current term, if known. `me` is this server's id, which is returned if it
+    /// is the leader itself.
     pub fn leader(&self, me: ProcessId) -> Option<ProcessId> {
         match &self.role {
             Role::Follower(follower) => follower.leader,
@@ -55,7 +56,7 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// The timers that are set: a function of the role (§5.2).
+    /// The timers that run in the server's current role (§5.2).
     pub(super) fn timers(&self, has_minimum_timeout: bool) -> &'static [Timer] {
         match self.role {
             Role::Follower(Follower { leader: Some(_) }) if has_minimum_timeout => {
@@ -104,23 +105,23 @@ pub enum Role<M: StateMachine> {
         /// The servers that have granted their pre-votes, this one included.
         votes: ProcessSet,
     },
-    /// The server campaigns.
+    /// The server is requesting votes to become leader.
     Candidate {
         /// The servers that have voted for this candidate.
         votes: ProcessSet,
     },
-    /// The server leads.
+    /// The server is the leader of the current term.
     Leader(Leader<M>),
 }
 
-/// A follower's part of the state.
+/// The state that only a follower has.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Follower {
     /// The leader of this term, once the follower has heard from it.
     pub leader: Option<ProcessId>,
 }
 
-/// A leader's part of the state.
+/// The state that only a leader has.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 pub struct Leader<M: StateMachine> {
@@ -129,19 +130,19 @@ pub struct Leader<M: StateMachine> {
     /// The index up to which the leader's own log is durable. It is 0 until an entry of this term
     /// is durable.
     pub durable: Index,
-    /// The progress of each server. The leader's own is unused.
+    /// The replication progress of each server. The element for the leader itself is unused.
     pub progress: PerProcess<Progress<M>>,
     /// The reads that are pending, oldest first.
     pub reads: VecDeque<PendingReads<M>>,
-    /// The latest read round. A read begins a round; followers echo it in their responses (thesis
-    /// §6.4).
+    /// The number of the latest heartbeat round that confirms leadership for reads (thesis §6.4). A
+    /// read starts a new round, and followers echo the number in their responses.
     pub round: u64,
-    /// The servers that have responded since the last heartbeat. Noted only for
-    /// [`Extensions::check_quorum`](super::Extensions).
+    /// The servers that have responded since the last heartbeat. Tracked only if
+    /// [`Extensions::check_quorum`](super::Extensions) is enabled.
     pub heard: ProcessSet,
-    /// The number of heartbeats in a row without responses from a quorum. Counted only for
-    /// [`Extensions::check_quorum`](super::Extensions).
+    /// The number of consecutive heartbeats that no quorum has responded to. Tracked only if
+    /// [`Extensions::check_quorum`](super::Extensions) is enabled.
     pub unanswered: u16,
-    /// The transfer that is under way.
+    /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
 }

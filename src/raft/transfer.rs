@@ -8,17 +8,17 @@
 //!              TimeoutNow                     →  campaigns at once: RequestVoteInTransfer
 //! ```
 //!
-//! Other servers grant the vote although they have a leader. The leader resends
-//! [`Message::TimeoutNow`] at each response of the target. After an election timeout it aborts the
-//! transfer, and accepts proposals again.
+//! The other servers may vote for the target even though they have recently heard from the leader.
+//! The leader resends [`Message::TimeoutNow`] whenever the target responds. If the transfer has not
+//! finished within an election timeout, the leader aborts it and accepts proposals again.
 
 use super::roles::{LeaderStep, ServerStep};
 use super::{Message, Refusal, Request, Role, Rules, StateMachine, Term, Timer, Transfer};
 use crate::protocol::{ProcessId, ProcessSet};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// The application requests a transfer: to the server `to`, or to the first that has the whole
-    /// log.
+    /// Handles a request to transfer leadership. If no target is given, the leader picks the first
+    /// voter that acknowledges the whole log.
     pub(super) fn on_transfer(&mut self, to: Option<ProcessId>) {
         let request = Request::Transfer(to);
         if self.state.role.transfer.is_some() {
@@ -33,8 +33,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_heartbeats();
     }
 
-    /// A server has acknowledged entries. If it is the target and has the whole log, the leader
-    /// sends it `TimeoutNow`.
+    /// Called when a server acknowledges entries. Sends it `TimeoutNow` if it is the transfer's
+    /// target and now has the whole log.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
         let Some(transfer) = self.state.role.transfer else {
             return;
@@ -50,7 +50,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
     }
 
-    /// Counts a heartbeat. Aborts a transfer that has lasted for an election timeout.
+    /// Called on each heartbeat. Aborts a transfer that has lasted for an election timeout.
     pub(super) fn check_transfer(&mut self) {
         let max = self.protocol.extensions.transfer;
         let (Some(max), Some(transfer)) = (max, &mut self.state.role.transfer) else {
@@ -65,7 +65,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The leader of `term` transfers leadership to this server, which campaigns without pre-vote.
+    /// Handles `TimeoutNow` from the leader by starting an election at once, without a pre-vote.
     pub(super) fn on_timeout_now(&mut self, term: Term) {
         let is_leader = matches!(self.state.role, Role::Leader(_));
         if term == self.state.term && !is_leader && self.may_campaign() {

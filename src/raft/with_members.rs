@@ -1,4 +1,4 @@
-//! A wrapper that lets the cluster of any state machine change its members.
+//! A wrapper that adds support for membership changes to any state machine.
 
 use alloc::vec::Vec;
 use core::fmt::Debug;
@@ -7,14 +7,15 @@ use core::hash::Hash;
 use super::{Membership, StateMachine};
 use crate::protocol::Data;
 
-/// The state machine `M`, and the last membership that was applied. With another [`MemberState`]
-/// `S`, such as [`Changes`](crate::roster::Changes), it also keeps other facts about the members.
+/// Wraps the state machine `M`, and tracks the most recently applied membership. To replicate more
+/// data about the members, use another [`MemberState`] as `S`, such as
+/// [`Changes`](crate::roster::Changes).
 ///
-/// To change the members, propose the result of [`Membership::change_to`] to the leader, alone and
-/// without a session. [`State::members`](super::State::members) shows the progress. The leader
-/// refuses with [`Refusal::Full`](super::Refusal::Full) if the proposal was not derived from its
-/// latest membership, or if that membership is not committed yet. So a delayed proposal cannot undo
-/// a later one.
+/// To change the members, propose the result of [`Membership::change_to`] to the leader, in a
+/// request of its own and without a session. [`State::members`](super::State::members) shows the
+/// progress. The leader refuses with [`Refusal::Full`](super::Refusal::Full) if the proposal was
+/// not derived from its latest membership, or if that membership is not committed yet. This
+/// prevents a delayed proposal from undoing a later one.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -45,7 +46,8 @@ pub struct WithMembers<M, S = Option<Membership>> {
     pub membership: S,
 }
 
-/// The replicated facts about a cluster's members. The default is a cluster that has not changed.
+/// Replicated data about a cluster's members. The default value means that the membership has never
+/// changed.
 pub trait MemberState: Clone + Debug + Default + Eq + Hash + 'static {
     /// An update to the member state. Every [`Membership`] converts into an update.
     type Update: From<Membership>;
@@ -76,36 +78,37 @@ impl MemberState for Option<Membership> {
     }
 }
 
-/// How a [`MemberState`] shares commands, replies and snapshots with the state machine `M`. An
-/// encoding only converts values, and contains no protocol logic. In each `Result`, `Ok` belongs to
-/// `M` and `Err` to the members.
+/// Defines command, reply and chunk types that can carry data for either the state machine `M` or a
+/// [`MemberState`]. An encoding only converts values, and contains no protocol logic. `Result` does
+/// not signal failure here: `Ok` holds a value for `M`, and `Err` holds one for the member state.
 pub trait Encoding<M: StateMachine>: MemberState {
-    /// A command of `M`, or an update.
+    /// Either a command for `M` or an update to the member state.
     type Command: Data;
-    /// A reply of `M`, or the reply to an update.
+    /// Either a reply from `M` or the acknowledgement of an update.
     type Reply: Data;
-    /// A chunk of `M`, or the member state.
+    /// A snapshot chunk that holds either a chunk from `M` or the member state.
     type Chunk: Data;
 
     /// Whether the member state is the last chunk of a snapshot. Otherwise it is the first.
     const ENDS_SNAPSHOT: bool;
 
-    /// The contents of a command.
+    /// Unwraps a command into either a command for `M` or an update.
     fn decode_command(command: &Self::Command) -> Result<&M::Command, Self::Update>;
 
-    /// The command that holds an update.
+    /// Wraps an update in a command.
     fn encode_update(update: Self::Update) -> Self::Command;
 
-    /// The reply that holds a reply of `M`, or acknowledges an update.
+    /// Wraps a reply from `M`, or creates the acknowledgement of an update.
     fn encode_reply(reply: Result<M::Reply, &Self::Update>) -> Self::Reply;
 
-    /// The contents of a chunk.
+    /// Unwraps a chunk into either a chunk from `M` or the member state.
     fn decode_chunk(chunk: &Self::Chunk) -> Result<&M::Chunk, Self>;
 
-    /// The chunk that holds a chunk of `M`.
+    /// Wraps one of `M`'s snapshot chunks.
     fn encode_chunk(chunk: M::Chunk) -> Self::Chunk;
 
-    /// The chunk that holds this state, in a snapshot of `machine`. Never called for the default.
+    /// Encodes this member state as a chunk to add to a snapshot of `machine`. Never called on the
+    /// default state, which snapshots omit.
     fn encode_state(&self, machine: &M) -> Self::Chunk;
 
     /// See [`StateMachine::size`].

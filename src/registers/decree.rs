@@ -1,4 +1,4 @@
-//! A node's part in one decree: its three roles, and the requests that wait for the decision.
+//! A node's state in one decree (Paxos instance): its three roles, and its pending requests.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -16,16 +16,16 @@ use crate::replication::{Output, Response, Ticket};
 /// The registers that a node has heard of.
 pub type State<K, V> = BTreeMap<K, Register<V>>;
 
-/// A register at a node.
+/// One node's view of a register.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Register<V> {
-    /// The node does not know a chosen value.
+    /// The node has not learned a chosen value yet.
     Open(Box<Decree<V>>),
     /// The chosen value.
     Chosen(V),
 }
 
-/// A role of a node, in one decree.
+/// One of the three Paxos roles that each node plays in every decree.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Role {
     /// Proposes a value.
@@ -40,7 +40,7 @@ impl Role {
     pub(super) const ALL: [Self; 3] = [Self::Proposer, Self::Acceptor, Self::Learner];
 }
 
-/// A node's part in a decree.
+/// A node's state in a decree, the Paxos instance that decides one register's value.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Decree<V> {
     /// The states of the node's roles, in the order of [`Role::ALL`].
@@ -51,10 +51,10 @@ pub struct Decree<V> {
 /// A request that awaits its response.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(super) enum PendingRequest<V> {
-    /// A write: it is pending until a value is chosen.
+    /// A write, which stays pending until a value is chosen.
     Write,
-    /// A read: it is pending until a value is chosen, or until a quorum of acceptors has answered
-    /// that it has accepted nothing.
+    /// A read, which stays pending until a value is chosen, or until a quorum of acceptors report
+    /// that they have accepted nothing.
     Read {
         /// The acceptors that had accepted nothing when they were polled.
         empty: ProcessSet,
@@ -111,7 +111,7 @@ impl<V: Data> Decree<V> {
         all.into_iter()
     }
 
-    /// The fewest records that restore the node's roles.
+    /// The fewest records needed to restore the durable state of the node's three roles.
     pub(super) fn records<R: Rules>(
         &self,
         paxos: &Paxos<V, R>,
@@ -121,18 +121,18 @@ impl<V: Data> Decree<V> {
     }
 }
 
-/// The state of a step in one register's decree. `chosen` is set if a role learns the decision.
+/// The state that a step in one decree operates on. `chosen` is set if a role learns the decision.
 pub(super) struct InDecree<'a, K, V> {
     pub key: &'a K,
     pub decree: &'a mut Decree<V>,
     pub chosen: Option<V>,
 }
 
-/// A step of a node in one decree.
 pub(super) type DecreeStep<'a, K, V, R> = Step<'a, Registers<K, V, R>, InDecree<'a, K, V>>;
 
 impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
-    /// Steps a role, and then the roles of this node that it sends messages to.
+    /// Passes an input to one role. Any resulting messages between this node's own roles are
+    /// delivered within the same step.
     pub(super) fn step_role(&mut self, role: Role, input: Input<Paxos<V, R>>) {
         let mut inputs = VecDeque::from([(role, input)]);
         let mut own = EffectList::new();
@@ -153,8 +153,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
                             let from = process;
                             inputs.push_back((to, Input::Receive { from, message }));
                         }
-                        // A learner contacts only the learners of other nodes, because the roles of
-                        // a node share what they learn.
+                        // Drop a learner's messages to remote proposers and acceptors. They learn
+                        // the decision from the learner on their own node.
                         (_, Role::Proposer | Role::Acceptor) if role == Role::Learner => {}
                         (node, to) => {
                             let from = role;
@@ -168,7 +168,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
                         }
                     },
                     Effect::Emit(paxos::Output::Chosen(value)) => self.state.chosen = Some(value),
-                    // The proposer already has another value. The request waits for the decision.
+                    // The proposer is already proposing another value. The request stays pending,
+                    // and is answered with whichever value is chosen.
                     Effect::Emit(paxos::Output::Refused(_)) => {}
                     Effect::SetTimer(timer) => {
                         self.set_timer(Timer::Decree { key, role, timer });
@@ -187,14 +188,14 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
         self.step_role(Role::Proposer, propose);
     }
 
-    /// A client writes: the node proposes the value.
+    /// Handles a client's write by proposing its value.
     pub(super) fn on_write(&mut self, ticket: Ticket, value: V) {
         let pending = &mut self.state.decree.pending;
         pending.insert(ticket, PendingRequest::Write);
         self.propose(value);
     }
 
-    /// A client reads: the node polls all acceptors.
+    /// Handles a client's read by polling all acceptors for their latest votes.
     pub(super) fn on_read(&mut self, ticket: Ticket) {
         let read = PendingRequest::Read {
             empty: ProcessSet::default(),
@@ -208,7 +209,7 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
         self.on_vote(self.me, ticket, accepted);
     }
 
-    /// A node's acceptor responds to the poll of a read.
+    /// Handles an acceptor's response to the poll for a pending read.
     pub(super) fn on_vote(&mut self, node: ProcessId, ticket: Ticket, vote: Option<Vote<V>>) {
         let pending = self.state.decree.pending.get_mut(&ticket);
         let Some(PendingRequest::Read { empty, accepted }) = pending else {
@@ -229,8 +230,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
         }
     }
 
-    /// Handles a read timeout. Polls again, and proposes the value of the highest known vote, if
-    /// any.
+    /// Handles a read timeout by polling again. If any vote is known, also proposes the value of
+    /// the highest-ballot vote, because its original proposer may have failed.
     pub(super) fn read_again(&mut self) {
         let InDecree { key, decree, .. } = &self.state;
         let mut known = decree.accepted();
@@ -253,7 +254,7 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
 }
 
 impl<K: Data, V: Data, R: Rules> Registers<K, V, R> {
-    /// The initial states of a node's roles, and no requests.
+    /// Creates a decree with every role in its initial state, and no pending requests.
     pub(super) fn blank(&self, me: ProcessId) -> Decree<V> {
         Decree {
             roles: Role::ALL.map(|role| self.paxos.initial(self.process(me, role))),

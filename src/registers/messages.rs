@@ -9,7 +9,7 @@ use crate::replication::Ticket;
 /// A message between nodes.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<K, V> {
-    /// A message of a decree.
+    /// A message in the Paxos instance that decides one register.
     Decree {
         /// The register.
         key: K,
@@ -17,10 +17,10 @@ pub enum Message<K, V> {
         from: Role,
         /// The role of the receiver.
         to: Role,
-        /// The message of Paxos.
+        /// The Paxos message.
         message: paxos::Message<V>,
     },
-    /// A node that reads a register requests the latest vote of the receiver's acceptor.
+    /// Requests the latest vote of the receiver's acceptor, in order to serve a read.
     Poll {
         /// The register.
         key: K,
@@ -38,19 +38,19 @@ pub enum Message<K, V> {
     },
 }
 
-/// A timer of a node.
+/// A node's timer.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer<K> {
-    /// A timer of a decree.
+    /// A timer in the Paxos instance that decides one register.
     Decree {
         /// The register.
         key: K,
         /// The role that has set the timer.
         role: Role,
-        /// The timer of Paxos.
+        /// The Paxos timer.
         timer: paxos::Timer,
     },
-    /// A read of this register is pending: messages may have been lost, or the proposer of a value
-    /// may have failed.
+    /// Retries the pending reads of this register, in case messages were lost or a proposer has
+    /// failed.
     Read(K),
 }

@@ -10,9 +10,9 @@
 //! records are durable. This is safe because the three roles crash together, and every later
 //! message or response that leaves the node is held back until those records are durable.
 //!
-//! The roles of a node share what they learn. Unlike in [`Paxos`], a learner therefore does not
-//! inform the proposers of other nodes. Their own learners count the same acceptances, or inquire.
-//! With three nodes, a decree takes 12 messages instead of 18.
+//! The roles on a node share what they learn. So, unlike in [`Paxos`], a learner does not inform
+//! the proposers on other nodes. Each node's own learner finds out the decision by counting votes
+//! or by asking other learners. With three nodes, a decree takes 12 messages instead of 18.
 //!
 //! # Writing and reading
 //!
@@ -32,7 +32,7 @@
 //! the read began, because that quorum intersects every phase 2 quorum.
 //!
 //! If an acceptor has accepted a value but no node reports a decision in time, the proposer may
-//! have failed. The reader's node then proposes that value itself.
+//! have failed. In that case, the node that serves the read proposes the value itself.
 //!
 //! # The chosen value
 //!
@@ -42,9 +42,9 @@
 //!
 //! # The modules
 //!
-//! `messages` and `records` define the interface. The requests are those of all [replicated
-//! objects](crate::replication). `decree` runs a node's roles in one decree, and `node` dispatches
-//! inputs to the decrees.
+//! `messages` and `records` define the interface. The request type is shared with all other
+//! [replicated objects](crate::replication). `decree` runs a node's roles in one decree, and `node`
+//! dispatches inputs to the decrees.
 
 use alloc::format;
 use alloc::string::String;
@@ -70,7 +70,7 @@ pub use records::{Durable, Kept, Record};
 /// value, which never changes. A read returns `None` only if the register had no value at some
 /// point during the read.
 ///
-/// Tickets need not increase, but they must be unique at each node, even across crashes.
+/// Tickets (request ids) need not increase, but must be unique at each node, even across crashes.
 #[derive_where(Clone, Debug; V, R)]
 pub struct Registers<K, V, R = Published> {
     paxos: Paxos<V, R>,
@@ -79,7 +79,8 @@ pub struct Registers<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> Registers<K, V> {
-    /// Creates registers on `nodes` nodes, with majority quorums and the published rules.
+    /// Creates the protocol for the given number of nodes, with majority quorums and the standard
+    /// Paxos rules.
     ///
     /// # Errors
     ///
@@ -107,12 +108,12 @@ impl<K: Data, V: Data, R: Rules> Registers<K, V, R> {
         })
     }
 
-    /// The process of [`Paxos`] that has this role on a node.
+    /// Maps a node and a role to the corresponding [`Paxos`] process id.
     fn process(&self, node: ProcessId, role: Role) -> ProcessId {
         ProcessId(role as u16 * self.nodes + node.0)
     }
 
-    /// The node and the role of a process of [`Paxos`].
+    /// Maps a [`Paxos`] process id back to its node and role.
     fn place(&self, process: ProcessId) -> (ProcessId, Role) {
         let role = Role::ALL[usize::from(process.0 / self.nodes)];
         (ProcessId(process.0 % self.nodes), role)
@@ -172,7 +173,7 @@ impl<K: Data, V: Data, R: Rules> Protocol for Registers<K, V, R> {
         match timer {
             Timer::Decree { key, role, timer } => match state.get(key) {
                 Some(Register::Open(decree)) => self.paxos.timer_kind(decree.role(*role), timer),
-                // The decree is dropped, and its timers with it.
+                // The kind is irrelevant, because discarding a decree cancels its timers.
                 Some(Register::Chosen(_)) | None => TimerKind::Plain,
             },
             Timer::Read(_) => TimerKind::Plain,

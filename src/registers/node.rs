@@ -113,7 +113,7 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
         }
     }
 
-    /// Starts the node's roles in a decree from their durable state.
+    /// Opens a register's decree, starting each of the node's roles from the given durable state.
     fn open(&mut self, key: &K, durable: &paxos::Durable<V>) -> Box<Decree<V>> {
         let mut decree = Box::new(self.protocol.blank(self.me));
         let mut step = self.step_in(key, &mut decree);
@@ -132,8 +132,8 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
         Step::new(self.protocol, self.me, state, self.effects)
     }
 
-    /// Runs `step` in an open decree. If the node learns the chosen value, it answers the pending
-    /// requests and discards the decree.
+    /// Runs `step` on a register's decree, unless the chosen value is already known. If the node
+    /// learns the value during the step, it answers the pending requests and discards the decree.
     fn in_decree(&mut self, key: K, step: impl FnOnce(&mut DecreeStep<'_, K, V, R>)) {
         let mut decree = match self.state.remove(&key) {
             Some(Register::Open(decree)) => decree,
@@ -178,7 +178,7 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
     }
 }
 
-/// Whether a node that knows the chosen value responds to this message with it.
+/// Whether this message expects a response. If so, a node that knows the decision sends it back.
 fn is_request<V>(to: Role, message: &paxos::Message<V>) -> bool {
     use paxos::Message::{Accept, Inquire, Prepare};
     match to {

@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::paxos;
 use crate::protocol::{Data, DiskState};
 
-/// A record of a node's disk.
+/// A record that a node writes to its disk.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<K, V> {
-    /// A record of a decree.
+    /// A record from the Paxos instance that decides one register.
     Decree {
         /// The register.
         key: K,
-        /// The record of Paxos.
+        /// The Paxos record.
         record: paxos::Record<V>,
     },
     /// The chosen value, which replaces all other records of the decree. Written lazily.
@@ -36,7 +36,7 @@ pub struct Durable<K, V>(pub BTreeMap<K, Kept<V>>);
 /// The durable state of one register.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Kept<V> {
-    /// The state of a decree whose chosen value the node does not know.
+    /// The Paxos state, which is kept until the node learns the chosen value.
     Decree(paxos::Durable<V>),
     /// The chosen value.
     Chosen(V),
@@ -80,7 +80,8 @@ impl<K: Data, V: Data> DiskState for Durable<K, V> {
         all
     }
 
-    /// The record of a chosen value replaces the records of one decree only.
+    /// Always false, because even `Chosen` supersedes only one register's records, not the whole
+    /// log.
     fn sums_up(_: &Record<K, V>) -> bool {
         false
     }

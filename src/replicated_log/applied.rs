@@ -67,14 +67,14 @@ impl<M: StateMachine> Applied<M> {
         }
     }
 
-    /// The contents of a snapshot.
+    /// Splits the state into snapshot chunks: first the sessions, and then the state machine.
     pub(crate) fn chunks(&self) -> Vec<Chunk<M>> {
         let sessions = Chunk::Sessions(self.sessions.clone());
         let machine = self.machine.snapshot().into_iter().map(Chunk::Machine);
         core::iter::once(sessions).chain(machine).collect()
     }
 
-    /// Restores the contents of a snapshot, if they are well-formed.
+    /// Rebuilds the state from snapshot chunks. Returns `None` if they are malformed.
     pub(crate) fn restore(chunks: &[Chunk<M>]) -> Option<Self> {
         let (first, rest) = chunks.split_first()?;
         let Chunk::Sessions(sessions) = first else {

@@ -30,7 +30,7 @@ pub enum ConfigurationError {
     /// A limit is zero, which would prevent progress.
     #[error("{limit} 0 would block every client forever: use at least 1")]
     NothingFits {
-        /// The field of [`Limits`].
+        /// The name of the [`Limits`] field that is zero.
         limit: &'static str,
     },
 }

@@ -15,7 +15,7 @@ pub(crate) fn number(server: ProcessId) -> u32 {
     u32::from(server.0) + 1
 }
 
-/// A set of servers, by their numbers.
+/// Formats a set of servers with their display numbers, which count from 1.
 pub(crate) struct Servers(pub ProcessSet);
 
 impl Debug for Servers {
@@ -24,7 +24,7 @@ impl Debug for Servers {
     }
 }
 
-/// Writes the messages in flight to each follower, and the progress of each snapshot's transfer.
+/// Writes how many messages are in flight to each follower, and any snapshot transfer's progress.
 pub(crate) fn write_windows<M: StateMachine>(
     f: &mut fmt::Formatter<'_>,
     progress: &PerProcess<Progress<M>>,

@@ -1,8 +1,8 @@
-//! Entries, in batches that logs share with messages and records.
+//! Log entries, and the reference-counted batches that hold them.
 //!
-//! An entry stores neither its term nor its index. Its batch has the term, and its position in the
-//! log gives the index. The entries that a leader appends in one step form one batch. Batches are
-//! reference-counted, so the log, messages and records share them without copying.
+//! An entry stores neither its term nor its index. The term is stored once per batch, and the index
+//! follows from the entry's place in the log. The entries that a leader appends in one step form
+//! one batch, which the log, messages and disk records share without copying.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -28,12 +28,13 @@ use crate::protocol::{Data, Permute};
 pub struct Position {
     /// The term in which a leader created the entry, or 0 before the first entry.
     pub term: Term,
-    /// The entry's index, from 1; 0 before the first.
+    /// The entry's index, counting from 1. Index 0 is the position before the first entry.
     pub index: Index,
 }
 
 impl Position {
-    /// The greater of the term and the index, for range checks.
+    /// The greater of the term and the index. Used to reject messages in which either exceeds
+    /// `NUMBER_MAX`, because such numbers could cause an overflow.
     pub(crate) fn highest(&self) -> u64 {
         self.term.max(self.index)
     }
@@ -169,7 +170,7 @@ impl<C> Entries<C> {
 }
 
 impl<C: Clone> Entries<C> {
-    /// The same entries with this term. This copies only the batches of other terms.
+    /// Sets the term of every entry. Only batches that have a different term are copied.
     pub(crate) fn with_term(mut self, term: Term) -> Self {
         for batch in self.0.iter_mut().filter(|batch| batch.term() != term) {
             *batch = Batch::new(term, batch.to_vec());
@@ -247,7 +248,7 @@ impl<'de, C: Data> Deserialize<'de> for Batch<C> {
     }
 }
 
-/// Decodes into a `Vec` first, which limits its preallocation. The encoded length is untrusted.
+/// The encoded length is untrusted, so this decodes into a `Vec`, whose preallocation serde caps.
 impl<'de, C: Data> Deserialize<'de> for Entries<C> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let batches: Vec<Batch<C>> = Deserialize::deserialize(deserializer)?;

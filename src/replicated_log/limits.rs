@@ -17,16 +17,16 @@ pub struct Limits {
     /// a follower.
     pub in_flight_bytes_max: usize,
     /// The maximum size, in bytes, of the compacted entries that a leader retains for lagging
-    /// followers. The size of the snapshot also limits these entries. With 0, each new snapshot
-    /// restarts any snapshot transfer in progress.
+    /// followers. The leader never retains more than the size of its snapshot. With a limit of 0,
+    /// each new snapshot restarts any snapshot transfer in progress.
     pub tail_bytes_max: usize,
-    /// The number of newly committed entries at which a server persists its commit index. A
-    /// restarting server applies the entries up to that index immediately. It applies the rest when
-    /// it hears from a leader, and is unresponsive while it does so.
+    /// A server persists its commit index whenever this many more entries have been committed.
+    /// After a restart, it applies the entries up to the persisted index immediately. It applies
+    /// the rest when it hears from a leader, and is unresponsive while it does so.
     pub unmarked_max: u64,
-    /// The maximum number of uncommitted entries up to which a leader accepts proposals.
+    /// The maximum number of uncommitted entries. A leader refuses proposals that would exceed it.
     pub uncommitted_max: u64,
-    /// The size of uncommitted entries, in bytes, at which a leader refuses further ones.
+    /// A leader refuses proposals once its uncommitted entries total this many bytes.
     pub uncommitted_bytes_max: usize,
     /// The maximum number of pending reads at a leader.
     pub reads_max: usize,
@@ -44,8 +44,8 @@ impl Limits {
             && in_flight.sum::<usize>() < self.in_flight_bytes_max
     }
 
-    /// Checks that a leader may accept `count` more proposals. `bytes` returns the total size of
-    /// its `uncommitted` entries.
+    /// Checks that a leader may accept `count` more proposals. `uncommitted` is the number of
+    /// uncommitted entries in its log, and the closure `bytes` returns their total size.
     #[inline]
     pub(crate) fn admit_proposals(
         &self,

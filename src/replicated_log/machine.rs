@@ -47,9 +47,9 @@ use crate::protocol::Data;
 /// assert_eq!(Counter::restore(&counter.snapshot()), Some(counter));
 /// ```
 pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
-    /// A command: it changes the state.
+    /// An operation that may change the state.
     type Command: Data;
-    /// A query: it reads the state and does not change it.
+    /// A read-only operation.
     type Query: Data;
     /// The reply to a command or a query.
     type Reply: Data;
@@ -58,7 +58,7 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
 
     /// Whether some commands are membership changes. If so, implement [`Self::membership`],
     /// [`Self::membership_in`] and [`Self::membership_command`], or use
-    /// [`WithMembers`](crate::raft::WithMembers), which does.
+    /// [`WithMembers`](crate::raft::WithMembers), which implements them for you.
     const CHANGES_MEMBERS: bool = false;
 
     /// Applies one command.
@@ -97,13 +97,14 @@ pub trait StateMachine: Clone + Debug + Default + Eq + Hash + 'static {
         None
     }
 
-    /// Whether a command changes the membership, or anything else that is kept about the members.
-    /// A learner is not promoted while it lacks such a command.
+    /// Whether a command changes the membership, or any other replicated data about the members. A
+    /// learner is not promoted to voter while such a command is missing from its log.
     fn concerns_members(command: &Self::Command) -> bool {
         Self::membership_in(command).is_some()
     }
 
-    /// The command that holds this membership and nothing else. `None` if members never change.
+    /// Creates a command that only sets the membership. Returns `None` if the state machine does
+    /// not support membership changes.
     fn membership_command(membership: Membership) -> Option<Self::Command> {
         let _ = membership;
         None

@@ -1,7 +1,7 @@
 //! A cluster's membership, and the stages of a change (Raft §6; thesis chapter 4).
 //!
-//! Only Raft changes its members. These types are here because
-//! [`StateMachine`](super::StateMachine) names them.
+//! Only Raft supports membership changes. These types are in the shared module because the
+//! [`StateMachine`](super::StateMachine) trait refers to them.
 //!
 //! Each stage is one entry of the log. To replace server 3 by server 4:
 //!
@@ -74,10 +74,10 @@ impl Membership {
         }
     }
 
-    /// The membership to propose so that `next` become the voters.
+    /// Returns the membership to propose in order to change the set of voters to `next`.
     ///
-    /// While learners catch up, a change back to the current voters cancels the change. If `next`
-    /// is already the target of the change, the result is this membership.
+    /// While learners are still catching up, passing the current voters cancels the change in
+    /// progress. If `next` is already the target, the membership is returned unchanged.
     ///
     /// # Errors
     ///
@@ -102,7 +102,7 @@ impl Membership {
         }
     }
 
-    /// The membership at the end of this change.
+    /// Returns the stable membership that results once the current change has completed.
     #[must_use]
     pub fn finished(self) -> Self {
         Self {
@@ -131,7 +131,7 @@ impl Membership {
     }
 }
 
-/// Numbers servers from 1, like all other `Debug` output of Raft.
+/// Servers are numbered from 1, as in all of Raft's `Debug` output.
 impl Debug for Membership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let write_set = |f: &mut fmt::Formatter<'_>, name: &str, servers: ProcessSet| {

@@ -2,7 +2,7 @@
 //!
 //! Both protocols take the same [`Request`]s, replicate [`Entries`], and apply them to a
 //! [`StateMachine`] with [`Sessions`]. They have the same [`Limits`], flow control ([`Progress`])
-//! and [`Snapshot`]s. They differ in how they elect a leader, and in what a log may overwrite.
+//! and [`Snapshot`]s. They differ in leader election, and in which log entries may be overwritten.
 //!
 //! For Multi-Paxos, read *ballot* for *term* and *slot* for *index*. Section numbers refer to the
 //! Raft paper, or to Ongaro's thesis if they are marked "thesis".
@@ -50,16 +50,16 @@ pub use snapshot::{Chunk, Installing, Part, SentSnapshot, Snapshot};
 pub(crate) use snapshot::{Resend, may_have_missed};
 pub use transfer::Transfer;
 
-/// A term of Raft, or a ballot of Multi-Paxos: numbered from 1; 0 before the first.
+/// A Raft term or a Multi-Paxos ballot, counting from 1. It is 0 before the first election.
 pub type Term = u64;
-/// An entry's index in the log, from 1; 0 before the first.
+/// An entry's index in the log, counting from 1. Index 0 is the position before the first entry.
 pub type Index = u64;
 /// A request id, which matches a response to its request. The application must keep tickets unique
 /// across clients, servers and restarts, because a leader may respond to a request that its
 /// predecessor received.
 pub type Ticket = u64;
 
-/// The timer of a server.
+/// A server's timers.
 #[derive(
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]

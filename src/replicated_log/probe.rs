@@ -1,4 +1,4 @@
-//! Probes: messages without entries, for an index beyond every log.
+//! Probes: empty append messages whose previous index is far beyond the end of any real log.
 //!
 //! To a follower, a probe looks like a heartbeat that fails the consistency check. The follower
 //! recognises the leader, and sends a rejection that echoes the index. Neither its log nor its
@@ -8,20 +8,20 @@
 use super::Index;
 use crate::protocol::NUMBER_MAX;
 
-/// The index of a probe that only shows that its sender and its receiver are alive.
+/// The index carried by a keep-alive probe, which shows only that both servers are still up.
 pub(crate) const KEEP_ALIVE: Index = NUMBER_MAX;
 
-/// The index of a probe that follows this many chunks of a snapshot.
+/// The index carried by a probe that is sent after this many snapshot chunks.
 pub(super) fn behind_chunks(chunks: u64) -> Index {
     KEEP_ALIVE - 1 - chunks
 }
 
-/// Whether an index is that of a probe, and not of an entry.
+/// Whether an index is in the range reserved for probes, which no real entry reaches.
 pub fn is_probe(index: Index) -> bool {
     index > NUMBER_MAX / 2
 }
 
-/// A probe's purpose in words.
+/// Displays the meaning of a probe's index, such as "keep-alive".
 pub(crate) struct Purpose(pub Index);
 
 impl core::fmt::Display for Purpose {

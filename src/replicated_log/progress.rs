@@ -8,8 +8,8 @@ use derive_where::derive_where;
 use super::{Chunk, Index, Limits, SentSnapshot, Snapshot, StateMachine};
 use crate::protocol::{PerProcess, Permute, ProcessId, ProcessSet};
 
-/// The progress of a follower's log, as its leader knows it: nextIndex and matchIndex of Figure 2,
-/// and flow control.
+/// A leader's replication state for one follower: nextIndex and matchIndex (Figure 2), and the flow
+/// control window.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 #[permute(no_ids)]
@@ -21,7 +21,8 @@ pub struct Progress<M: StateMachine> {
     pub next: Index,
     /// How the leader sends entries.
     pub sending: Sending<M>,
-    /// The latest read round that the follower has responded to.
+    /// The latest heartbeat round that the follower has acknowledged. Reads use these rounds to
+    /// confirm leadership.
     pub round: u64,
 }
 
@@ -33,7 +34,7 @@ pub enum Sending<M: StateMachine> {
     Probe,
     /// The logs match, so the leader sends entries without waiting for responses.
     Pipeline {
-        /// The messages without a response: the last index of each, and its size in bytes.
+        /// The last entry index and the size in bytes of each message not yet acknowledged.
         in_flight: VecDeque<(Index, usize)>,
     },
     /// The follower needs entries that the leader has compacted, so the leader sends a snapshot.
@@ -72,7 +73,7 @@ impl<M: StateMachine> Progress<M> {
         }
     }
 
-    /// Whether a rejection at the index `rejected` is stale, and so must not change `next`.
+    /// Whether a follower's rejection of this index is out of date, and so must not change `next`.
     pub(crate) fn is_stale(&self, rejected: Index) -> bool {
         let is_stale = match self.sending {
             Sending::Probe => rejected + 1 != self.next,
@@ -82,8 +83,8 @@ impl<M: StateMachine> Progress<M> {
         is_stale || rejected <= self.matched
     }
 
-    /// The follower's log agrees with the leader's up to `index`. `frees` says whether that
-    /// acknowledges a message in flight, given the message's last index.
+    /// Records that the follower's log matches the leader's up to `index`. The closure `frees`
+    /// receives an in-flight message's last index, and returns whether it is now acknowledged.
     #[inline]
     pub(crate) fn matches_up_to(&mut self, index: Index, frees: impl Fn(Index) -> bool) {
         self.matched = self.matched.max(index);
@@ -104,7 +105,8 @@ impl<M: StateMachine> Progress<M> {
     }
 }
 
-/// The highest number above `above` that a quorum of `servers` has reached.
+/// Returns the highest value, such as a log index, that a quorum of `servers` has reached, or
+/// `None` unless it exceeds the threshold `above`. The closure `reached` gives each server's value.
 #[inline]
 pub(crate) fn reached_by_quorum(
     servers: ProcessSet,
@@ -127,13 +129,13 @@ pub(crate) fn reached_by_quorum(
     (highest > above).then_some(highest)
 }
 
-/// Returns the index after which a leader retains entries for lagging followers, although
-/// `snapshot` covers them. `bytes_after` returns the size of the covered entries after an index, or
-/// `None` if the log no longer has them.
+/// Decides which of the entries covered by `snapshot` a leader retains for lagging followers, and
+/// returns the index just before the first of them. The closure `bytes_after` returns the size of
+/// the covered entries after a given index, or `None` if the log no longer has them.
 ///
-/// The retained entries must not be larger than the snapshot, because sending the snapshot would
-/// then be cheaper. If a follower is receiving an earlier snapshot and the entries after it are not
-/// retained, the transfer restarts with `snapshot`.
+/// The retained entries never exceed the snapshot's size, beyond which it is cheaper to send the
+/// snapshot. If a follower is receiving an earlier snapshot, and the entries that follow that one
+/// are not retained, its transfer restarts with the new snapshot.
 pub(crate) fn keep_tail<M: StateMachine>(
     snapshot: &Arc<Snapshot<M>>,
     limits: &Limits,

@@ -32,7 +32,7 @@ impl StateMachine for Register {
         Some(Self(chunks.to_vec()))
     }
 
-    /// All kinds of entry have the same size.
+    /// Gives commands the same size as no-op and session entries.
     fn size(_: &u8) -> usize {
         ENTRY_BYTES
     }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{Index, Origin, Position, Proposal, StateMachine, Term, Ticket};
 use crate::protocol::{Permute, ProcessId};
 
-/// A request of the application.
+/// A request from the application to a server.
 #[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -28,17 +28,17 @@ pub enum Request<M: StateMachine> {
     Transfer(Option<ProcessId>),
 }
 
-/// An output of a server.
+/// A response or notification from a server to the application.
 #[derive_where(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Permute, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Output<M: StateMachine> {
     /// The server has become leader.
     Leads {
-        /// The term that it leads.
+        /// The term in which it was elected.
         term: Term,
     },
-    /// Entries of one term are committed, and the server has applied them.
+    /// A range of entries, all from the same term, has been committed and applied.
     Committed {
         /// The server's current term.
         by: Term,
@@ -56,17 +56,18 @@ pub enum Output<M: StateMachine> {
         /// The session id, which is the index of the entry that opened the session.
         session: Index,
     },
-    /// A session's command is applied, now or earlier. Only the leader emits this.
+    /// The reply to a command. If the command is a retry that was already applied, the original
+    /// reply is repeated. Only the leader emits this.
     Replied {
-        /// The command's session and number.
+        /// The command's session and sequence number.
         origin: Origin,
         /// The state machine's reply.
         reply: M::Reply,
     },
-    /// A command's session has expired, or never existed, and the command is not applied. Only the
-    /// leader emits this.
+    /// A command was skipped, because its session has expired or never existed. Only the leader
+    /// emits this.
     Ended {
-        /// The command's session and number.
+        /// The command's session and sequence number.
         origin: Origin,
     },
     /// The answer to a query.
@@ -99,21 +100,21 @@ pub enum Output<M: StateMachine> {
 /// Why a server rejects a request.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The server does not lead, or has been deposed.
+    /// The server is not the leader, or lost its leadership while the request was pending.
     NotLeader {
-        /// The leader of the server's term, if the server has heard of it.
+        /// The current leader, if the server knows it.
         leader: Option<ProcessId>,
     },
     /// Too many requests are pending: retry later.
     Full,
-    /// The request exceeds what a server ever accepts: split it.
+    /// The request is too large ever to be accepted: split it into smaller ones.
     TooMuch {
-        /// The most entries, or queries, in one request.
+        /// The maximum number of proposals or queries in one request.
         max: u64,
     },
     /// A leadership transfer is under way: retry soon.
     Transferring,
-    /// The leadership transfer has failed: there is no such target, or it was not elected within an
-    /// election timeout.
+    /// The leadership transfer has failed: transfers are disabled, there is no eligible target, or
+    /// the target was not elected within an election timeout.
     NotTransferred,
 }
