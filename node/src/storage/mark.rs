@@ -1,11 +1,11 @@
 //! The high-water mark: a small file that says how far the store has been synced.
 //!
-//! Damage in the last commit looks like a commit that a crash has torn, and recovery discards
-//! both. The mark is written after each sync, before the batch is acknowledged. A store
-//! that is behind its mark has therefore lost a commit that was complete.
+//! Recovery discards a corrupted last commit, because it looks like a commit that was torn by a
+//! crash. The mark tells the two apart. It is written after each sync, before the batch is
+//! acknowledged, so a store that is behind its mark has lost a complete commit.
 //!
-//! The mark is never synced. After a power cut it may be stale, torn or missing, and may then miss
-//! a lost commit. It is never ahead of an intact store, so it raises no false alarm.
+//! The mark is never synced. After a power cut it may be stale, torn or missing, so a lost commit
+//! may go undetected. It is never ahead of an intact store, so it raises no false alarm.
 //!
 //! The file holds three little-endian `u64`: the two fields of [`Progress`], and their XXH3 hash,
 //! which is seeded with the hash of the store's incarnation.
@@ -26,10 +26,10 @@ const BYTES: usize = 3 * size_of::<u64>();
 /// The position of a store in its history. Later positions compare greater.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Progress {
-    /// The number of times the store has been opened. Releases without a mark also increment it.
+    /// The number of times the store has been opened, even by older releases that write no mark.
     pub(super) opened: u64,
-    /// The number of records ever written, including those that have been replaced. Format 4 adds
-    /// the position of the log's end.
+    /// The number of records ever written, including replaced ones. If the store has a log file
+    /// (format 4), this is the sum of that number and the log's end position.
     pub(super) written: u64,
 }
 
@@ -37,10 +37,9 @@ pub(super) struct Progress {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Gap {
-    /// The store is missing this many of the node's latest starts, and everything written after
-    /// them.
+    /// The store is missing everything from this many of the node's most recent runs.
     Starts(u64),
-    /// A store of format 2 or 3 lacks this many records.
+    /// The store is missing this many records. Used for formats 2 and 3, which have no log file.
     Records(u64),
     /// The log file lacks about this many bytes. The figure overstates the loss by one byte for
     /// each missing record.
@@ -102,7 +101,7 @@ impl Mark {
         }
     }
 
-    /// Advances the mark to a position that is durable.
+    /// Advances the mark to `progress`. The store must already be synced up to that point.
     pub(super) fn write(&mut self, progress: Progress) {
         if let Some(file) = &self.file
             && let Err(error) = file.write(0, &encode(progress, self.seed))

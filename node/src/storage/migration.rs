@@ -12,11 +12,11 @@ use super::{Batch, Error, Reader, Store, Write, blobs, record, shared};
 
 const VERSION: u8 = 1;
 
-/// The encoded records of a process, as a program of record version 1 wrote them.
+/// A process's log whose records are still in the version 1 encoding.
 #[derive(Debug)]
 pub struct Version1Log {
     process: ProcessId,
-    /// The number and the bytes of each record. Never empty.
+    /// Each record's sequence number and encoded bytes. There is at least one record.
     records: Vec<(u64, Vec<u8>)>,
 }
 
@@ -33,7 +33,7 @@ impl Version1Log {
             .collect()
     }
 
-    /// The error for a log that has no migration.
+    /// Returns the error to report if this log cannot be migrated.
     pub(crate) fn refusal(&self) -> Error {
         Error::Version {
             process: self.process,
@@ -44,12 +44,13 @@ impl Version1Log {
 }
 
 impl Store {
-    /// If the log of a process has version 1, replaces it atomically by the records that `convert`
-    /// returns. Returns whether it did. The disk needs space for both logs.
+    /// If the log of `process` has version 1 records, atomically replaces them with the records
+    /// that `convert` returns. Returns `true` if the log was migrated. The disk needs space for
+    /// both the old log and the new one.
     ///
     /// # Errors
     ///
-    /// If `convert` or the disk fails. The old log then stays as it is.
+    /// If `convert` or the disk fails. In that case, the old log is left unchanged.
     pub fn migrate<P: Protocol>(
         &mut self,
         process: ProcessId,

@@ -10,11 +10,11 @@
 //!
 //! # Identity
 //!
-//! A store belongs to one node, cluster and protocol: its [`Identity`]. A node refuses a store with
-//! another identity. An existing node must not rejoin with an empty store, because it has lost its
-//! votes and promises. A recreated store would have the same identity, so each store also has a
-//! random [`Incarnation`]. Every node records the incarnations of all nodes
-//! ([`Store::keep_disks`]).
+//! A store's [`Identity`] names the node, cluster and protocol that it belongs to. A node refuses a
+//! store with a different identity. An existing node must not rejoin with an empty store, because
+//! it would have forgotten its votes and promises. A recreated store has the same identity, so each
+//! store also gets a random id when it is created: its [`Incarnation`]. Every node records the
+//! incarnations of all nodes' stores ([`Store::keep_disks`]).
 //!
 //! A store also records the cluster's [`FixedSettings`], and refuses other values. Unknown formats
 //! and record versions are refused too. Records of version 1 are [migrated](Store::migrate).
@@ -22,22 +22,23 @@
 //! # Faults
 //!
 //! After a power cut, the store recovers a prefix of its log that includes every record reported
-//! durable. After corruption, it refuses the files or returns the same records. It verifies
-//! checksums on opening and on every later read from the disk. `docs/operating/operating.md` lists
-//! the faults that remain undetected.
+//! durable. If its files are corrupted, it either fails with an error or still returns the original
+//! records. It verifies checksums on opening and on every later read from the disk.
+//! `docs/operating/operating.md` lists the faults that remain undetected.
 //!
-//! After a failed sync, the store stops writing, because a retry cannot reveal what reached the
-//! disk. The next start rewrites the data that such a sync may have left only in the page cache.
+//! After a failed sync, the store stops writing, because even a successful retry would not prove
+//! that the data reached the disk. When the store is next opened, it rewrites any data that may
+//! exist only in the page cache.
 //!
-//! Like those of PostgreSQL and etcd, the log assumes that a power cut does not damage the old
-//! bytes of a sector to which new bytes are appended.
+//! Like PostgreSQL and etcd, the store assumes that a power cut during an append does not damage
+//! the bytes that were already in the same sector.
 //!
 //! `tests/nodes/storage.rs` cuts the power after every operation, and lets any unsynced data
 //! survive, whole or torn. `tests/nodes/failed_syncs.rs` fails each sync in turn.
 //!
 //! # On disk
 //!
-//! A record is a byte with its version, followed by its [postcard] encoding. A store has three
+//! A record is stored as a version byte followed by its [postcard] encoding. A store has three
 //! files:
 //!
 //! * The log file, to which each batch is appended. Stores of formats 2 and 3 have none until they
@@ -47,15 +48,15 @@
 //!   values are split into pieces, because redb rounds each page up to a power of two.
 //! * The high-water mark, which reveals the loss of the last commit.
 //!
-//! A new store can preallocate space. A sync then allocates no blocks, and a disk that is too small
-//! is noticed at once.
+//! A new store can preallocate space, so that syncs need not allocate blocks, and a disk that is
+//! too small is noticed at once.
 //!
 //! # Why a custom log
 //!
 //! A redb commit issues about ten writes, so format 4 uses redb only for data that changes rarely.
-//! No log library that we examined has both a replaceable disk and the rule "refuse, or return the
-//! same records". `fjall`, `raft-log` and `okaywal` cannot use a simulated disk, and `raft-engine`
-//! has 67 dependencies.
+//! None of the log libraries that we examined offers both a pluggable disk and the above guarantee
+//! about corruption. `fjall`, `raft-log` and `okaywal` cannot use a simulated disk, and
+//! `raft-engine` has 67 dependencies.
 //!
 //! [postcard]: https://docs.rs/postcard
 
@@ -117,8 +118,8 @@ pub use space::{DiskSpace, free_bytes};
 pub(crate) use stall::Stall;
 pub use writer::{Refused, Writer};
 
-/// The bytes that a bulk write may leave unsynced. A larger sync would delay other nodes on the
-/// same disk.
+/// The maximum number of bytes that a bulk write accumulates between syncs. Syncing more at once
+/// would delay other nodes on the same disk.
 const UNSYNCED_MAX: Tunable = Tunable::new("bytes in a bulk sync", 1 << 12, 2 << 20);
 
 /// A record, with the id of its blob if it is stored as a blob.
@@ -138,10 +139,10 @@ pub struct Identity {
 /// The condition in which a store was found when it was opened.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Recovery {
-    /// Whether the last run ended without [`Store::close`]. A batch that was being written is then
-    /// either complete or absent, and was never reported durable.
+    /// Whether the last run ended without [`Store::close`]. If so, any batch that was being written
+    /// is either complete or absent, and was never reported durable.
     pub was_interrupted: bool,
-    /// The number of records of all processes. A checkpoint counts as one.
+    /// The total number of records in all processes' logs. A checkpoint counts as one record.
     pub records: u64,
 }
 
@@ -167,11 +168,11 @@ pub struct Store {
     /// The high-water mark, or `None` if the store is read-only or has no directory.
     mark: Option<Mark>,
     numbering: Numbering,
-    /// The number of the next blob.
+    /// The id to assign to the next blob.
     next_blob: u64,
     /// Unreferenced blobs left by earlier runs. [`Blobs`] deletes them when it starts.
     obsolete: Vec<BlobId>,
-    /// The checkpoints of earlier runs to which a log refers.
+    /// The checkpoint blobs that were written by earlier runs and are still referenced by a log.
     checkpoints: Vec<BlobId>,
     has_failed: bool,
     is_read_only: bool,
@@ -200,7 +201,7 @@ impl Store {
         self.integrity.clone()
     }
 
-    /// The incarnation of this store.
+    /// Returns the store's incarnation: a random id that distinguishes it from any replacement.
     ///
     /// # Errors
     ///
@@ -210,8 +211,8 @@ impl Store {
         incarnation.ok_or_else(|| tables::unreadable(INCARNATION_KEY))
     }
 
-    /// The incarnations of all nodes' stores, or `None` before [`Store::keep_disks`] has recorded
-    /// them.
+    /// Returns the incarnation (random id) of each node's store, or `None` if [`Store::keep_disks`]
+    /// has not recorded them yet.
     ///
     /// # Errors
     ///
@@ -220,7 +221,8 @@ impl Store {
         self.read_identity(DISKS_KEY)
     }
 
-    /// Records the incarnations of all nodes' stores. `me` is the node that owns this store.
+    /// Records the incarnation (random id) of each node's store, so that a replaced disk can be
+    /// detected. `me` is the node that owns this store.
     ///
     /// # Errors
     ///
@@ -295,7 +297,8 @@ impl Store {
             return Err(Error::Stopped);
         }
         let committed = self.commit(batch);
-        // Check after the sync, because the batch is lost if a file was removed during the write.
+        // Check the files after the sync, because the batch is lost if one of them was removed
+        // during the write.
         let written = self.integrity.check().and(committed);
         self.has_failed = written.is_err();
         let progress = self.progress();

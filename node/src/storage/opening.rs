@@ -27,7 +27,7 @@ use crate::environment::{Access, cache_bytes, file_system};
 /// The size of redb's cache in bytes. It is small, because data is written once and read once.
 const CACHE_BYTES: usize = 16 << 20;
 
-/// Provides the log file, if the store has one. It is called once the tables are locked.
+/// A callback that opens or creates the log file. It is called only after the redb file is locked.
 trait LogFile<T>: FnOnce() -> Result<T, Error> {}
 
 impl<T, F: FnOnce() -> Result<T, Error>> LogFile<T> for F {}
@@ -112,7 +112,7 @@ impl Store {
         Ok(Self::of(engine, integrity)?.0)
     }
 
-    /// Opens the store of a node that has run before. Its format stays as it is.
+    /// Opens the store of a node that has run before. Does not upgrade the store's format.
     ///
     /// # Errors
     ///
@@ -121,9 +121,9 @@ impl Store {
         Self::open_in(directory, Access::Write, Some(identity))
     }
 
-    /// Opens a store without changing its directory, which may be read-only. The repair after a
-    /// crash happens in memory. Writes fail with [`Error::ReadOnly`], and no node can open the
-    /// store until it is dropped.
+    /// Opens a store without changing its directory, which may be read-only. Any crash recovery
+    /// happens in memory. Writes fail with [`Error::ReadOnly`], and no node can open the store
+    /// until the returned value is dropped.
     ///
     /// # Errors
     ///
@@ -143,8 +143,8 @@ impl Store {
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load_from(directory, access, identity)?;
-        // Check the mark before incrementing the run count. Otherwise the increment could put the
-        // store ahead of its mark, and hide the loss from the next start.
+        // Check the mark before `begin_run` increments `opened`. The increment could put the store
+        // ahead of its mark, and a lost commit would go unnoticed after the next restart.
         if store.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
@@ -197,7 +197,8 @@ impl Store {
         Ok((store, recovery))
     }
 
-    /// Like [`Store::open`], on two disks instead of two files. Only format 4 uses the second.
+    /// Like [`Store::open`], but uses two disks instead of two files. `log` is ignored unless the
+    /// store has format 4.
     ///
     /// # Errors
     ///
@@ -280,7 +281,7 @@ impl Store {
         Ok((store, records))
     }
 
-    /// Records durably that the store is open, and counts this run.
+    /// Durably clears the clean-shutdown flag and increments `opened`.
     fn begin_run(&mut self, records: u64) -> Result<Recovery, Error> {
         self.opened += 1;
         let engine = shared(&self.engine);
@@ -300,7 +301,8 @@ impl Store {
         })
     }
 
-    /// Binds the store to its directory: each write then checks the files and advances the mark.
+    /// Binds the store to its directory. From now on, each write checks that the files still exist,
+    /// and advances the high-water mark.
     fn attach(&mut self, directory: &Path) -> Result<(), Error> {
         let has_log = shared(&self.engine).log.is_some();
         self.integrity.watch_files(directory, has_log)?;
@@ -312,8 +314,8 @@ impl Store {
         for name in [MARK_FILE_NAME, LOG_FILE_NAME] {
             let _ = directory::share(directory, name);
         }
-        // Sync at every start, because an earlier run may have crashed between its rename and this
-        // sync.
+        // Sync the directory every time, because the run that created the store may have crashed
+        // after renaming the redb file but before making the rename durable.
         Ok(file_system().sync_directory(directory)?)
     }
 }
@@ -335,7 +337,7 @@ pub(super) fn check_room(directory: &Path, room: u64) -> Result<(), Error> {
     }
 }
 
-/// Returns the store's format, if this program knows it.
+/// Returns the store's format number, or an error if this release does not support it.
 pub(super) fn check_format(database: &Database) -> Result<u64, Error> {
     match tables::get_number(database, FORMAT_KEY)?.unwrap_or_default() {
         known @ (FORMAT | FORMAT_WITH_ROSTER | FORMAT_WITH_LOG) => Ok(known),

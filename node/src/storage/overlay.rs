@@ -17,7 +17,7 @@ use crate::locks::lock;
 /// The unit of copying, in bytes.
 const PAGE: u64 = 4096;
 
-/// A disk that only reads the disk beneath it, and takes only shared locks on it.
+/// Wraps a disk and keeps all writes in memory. Takes only shared locks on the underlying disk.
 #[derive(Debug)]
 pub(super) struct Overlay {
     disk: Box<dyn Disk>,
@@ -29,7 +29,8 @@ pub(super) struct Overlay {
 #[derive(Debug)]
 struct Changes {
     len: u64,
-    /// The length of the disk's prefix that was never truncated. Later bytes read as zero.
+    /// How many leading bytes of the underlying disk have survived all truncations. Bytes beyond
+    /// them read as zero, unless they are in `pages`.
     visible: u64,
     /// The written pages, by their offsets.
     pages: BTreeMap<u64, Vec<u8>>,
@@ -57,7 +58,8 @@ impl Overlay {
         }
     }
 
-    /// Reads bytes as if no page had been written.
+    /// Reads the underlying disk, ignoring in-memory writes. Bytes at or after offset `visible`
+    /// read as zero.
     fn read_beneath(&self, visible: u64, offset: u64, out: &mut [u8]) -> io::Result<()> {
         let stored = visible.saturating_sub(offset).min(out.len() as u64);
         let (stored, zeros) = out.split_at_mut(stored as usize);
@@ -81,7 +83,7 @@ fn split(offset: u64, len: usize) -> impl Iterator<Item = (u64, Range<usize>, Ra
     })
 }
 
-/// Forwards redb's methods for file locks to other methods.
+/// Implements each file-locking `$method` by calling `$target` on the underlying disk.
 macro_rules! forward_locks {
     ($($method:ident => $target:ident -> $result:ty),*) => {$(
         fn $method(&self, start: Bound<u64>, end: Bound<u64>) -> Result<$result, BackendError> {

@@ -14,23 +14,23 @@ use super::record::{self, Reference};
 use super::tables::{self, RECORDS};
 use super::{BlobId, Error, blobs};
 
-/// Receives the process, number and bytes of a record.
+/// A callback that takes a record's process id, sequence number and bytes.
 type Visitor<'a> = dyn FnMut(u16, u64, &[u8]) -> Result<(), Error> + 'a;
-/// Receives the number and bytes of a record.
+/// A callback that takes a record's sequence number and bytes.
 type BytesVisitor<'a> = dyn FnMut(u64, &[u8]) -> Result<(), Error> + 'a;
 
-/// The records of a store at one moment.
+/// A consistent, point-in-time view of all records in a store.
 pub(super) struct Contents<'a> {
     transaction: ReadTransaction,
     log: Option<View<'a>>,
-    /// The start of each log that has been replaced, by process.
+    /// Where each process's log begins. A process has no entry if its log was never replaced.
     pub(super) begins: BTreeMap<u16, Begin>,
 }
 
 impl<'a> Contents<'a> {
     pub(super) fn new(engine: &'a Engine) -> Result<Self, Error> {
-        // Take the log's view before reading the tables, so that no record can move from the log to
-        // the tables in between.
+        // Take the view of the log file before reading the tables, so that no record can move from
+        // the file to the tables between the two steps.
         let log = engine.log.as_ref().map(Log::view);
         let transaction = engine.database.begin_read()?;
         let begins = tables::begins(&transaction)?.into_iter();
@@ -97,7 +97,7 @@ impl<'a> Contents<'a> {
         Ok(())
     }
 
-    /// The position that a process has reserved most recently.
+    /// Returns the record number of the last placeholder that `Batch::reserve` wrote for `process`.
     fn last_reserved(&self, process: u16) -> Result<Option<u64>, Error> {
         let mut last = None;
         self.visit_log_file(process..=process, &mut |_, number, bytes| {
@@ -122,11 +122,11 @@ impl<'a> Contents<'a> {
     }
 }
 
-/// The log of one process at one moment.
+/// A consistent, point-in-time view of one process's log.
 pub(super) struct Reader<'a> {
     contents: Contents<'a>,
     process: ProcessId,
-    /// Records from this number on are left out.
+    /// The exclusive upper bound on the record numbers to read.
     end: u64,
 }
 
@@ -139,7 +139,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The version of the first record in the tables. The log file has no records of old versions.
+    /// Returns the version of the process's first record in the tables. The log file is not
+    /// checked, because it holds only records of the current version.
     pub(super) fn first_version(&self) -> Result<Option<u8>, Error> {
         let keys = self.contents.keys(self.process.0..=self.process.0);
         let table = self.contents.transaction.open_table(RECORDS)?;
@@ -147,14 +148,15 @@ impl<'a> Reader<'a> {
         Ok(first.and_then(|(_, bytes)| bytes.value().first().copied()))
     }
 
-    /// The part of the log before the latest reservation, or `None` if there is no reservation.
+    /// Restricts the reader to the records before the last placeholder that `Batch::reserve` wrote.
+    /// Returns `None` if there is no placeholder.
     pub(super) fn before_reserved(self) -> Result<Option<Self>, Error> {
         let end = self.contents.last_reserved(self.process.0)?;
         Ok(end.map(|end| Self { end, ..self }))
     }
 
-    /// Visits the records in order, with the ids of those stored as blobs. Stops at the first
-    /// error.
+    /// Calls `visit` with each record in order, and with its blob id if it is stored as a blob.
+    /// Stops at the first error.
     pub(super) fn visit<R: DeserializeOwned>(
         &self,
         mut visit: impl FnMut(R, Option<BlobId>) -> Result<(), Error>,
@@ -176,7 +178,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The size of the log with its checkpoint, and without other blobs, in bytes.
+    /// The size of the log in bytes, including its checkpoint but excluding other blobs.
     pub(super) fn bytes(&self) -> Result<usize, Error> {
         let mut sum = 0;
         self.visit_bytes(&mut |number, bytes| {
@@ -189,13 +191,13 @@ impl<'a> Reader<'a> {
         Ok(sum)
     }
 
-    /// The bytes of the blob to which the record with this number refers.
+    /// Reads a blob. `number` identifies the record that refers to it, and is used only in errors.
     fn blob(&self, number: u64, blob: BlobId) -> Result<Vec<u8>, Error> {
         let process = self.process;
         blobs::read(&self.contents.transaction, blob)?.ok_or(Error::Missing { process, number })
     }
 
-    /// Visits the bytes of each record, with its number.
+    /// Calls `visit` with each record's sequence number and encoded bytes.
     pub(super) fn visit_bytes(&self, visit: &mut BytesVisitor<'_>) -> Result<(), Error> {
         let process = self.process.0;
         (self.contents).visit(

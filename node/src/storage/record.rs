@@ -13,16 +13,16 @@ use quorate::protocol::ProcessId;
 /// other versions are refused. A new version needs a migration and fixtures in `tests/fixtures`.
 pub const VERSION: u8 = 3;
 
-/// The version byte of a reference to a blob with one record. The blob's id follows.
+/// Replaces the version byte if the record is stored in a blob. The blob's id follows.
 const BLOB: u8 = 0;
 
 /// The placeholder for a [reserved](super::Batch::reserve) position: just a special version byte.
 pub(super) const RESERVED: &[u8] = &[u8::MAX];
 
-/// The version byte of a reference to a checkpoint. The blob's id follows.
+/// Replaces the version byte in a reference to a checkpoint blob. The blob's id follows.
 const CHECKPOINT: u8 = u8::MAX - 1;
 
-/// A reference to a blob, in the place of a record.
+/// A reference to a blob, stored in the log instead of the blob's contents.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Reference {
     /// The blob is one record.
@@ -80,7 +80,7 @@ pub(super) fn decode<R: DeserializeOwned>(
     decode_version(VERSION, process, number, bytes)
 }
 
-/// Decodes a record that must have this version.
+/// Decodes a record, and fails if its version byte is not `version`.
 pub(super) fn decode_version<R: DeserializeOwned>(
     version: u8,
     process: ProcessId,

@@ -1,4 +1,4 @@
-//! The roster that a store keeps.
+//! Reads the latest roster (the cluster's membership) from a store.
 
 use quorate::roster::{Roster, RosterStore};
 

@@ -1,10 +1,10 @@
-//! The settings of a cluster that must never change, because safety depends on them.
+//! Cluster settings that must never change, because safety depends on them.
 
 use std::collections::BTreeMap;
 
 use super::{Error, Store};
 
-/// The key of the settings in the identity table. Programs that do not know the key ignore it.
+/// The key under which the identity table holds the settings. Older releases ignore it.
 const SETTINGS_KEY: &str = "settings";
 
 /// A map from the name of a setting, such as the number of nodes or a quorum size, to its value.
@@ -15,7 +15,8 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// [`Error::OtherSetting`] if a setting had another value, or an error of the disk.
+    /// [`Error::OtherSetting`] if a setting differs from its stored value. Also fails if the store
+    /// cannot be read.
     pub fn check_settings(&self, given: &FixedSettings) -> Result<(), Error> {
         let kept: FixedSettings = self.read_identity(SETTINGS_KEY)?.unwrap_or_default();
         for (setting, kept) in kept {

@@ -17,11 +17,11 @@ use crate::environment::{Levels, file_system, sleep, spawn};
 
 /// The time between two measurements of the free space.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// The reserve of a service that does not watch its disk, in bytes.
+/// The number of bytes to keep free if the service does not monitor its disk.
 const DEFAULT_RESERVE: u64 = 16 << 20;
 /// A disk is exhausted when its free bytes fall below both this limit and half of the reserve.
 const EXHAUSTED_MAX: u64 = 64 << 20;
-/// The free space is measured again once the log has written this many bytes, if not sooner.
+/// The maximum number of bytes written to the log before the free space is measured again.
 const UNSEEN_MAX: u64 = 1 << 20;
 
 /// Tracks whether a node's disk is nearly full. The default value watches no disk, and never
@@ -42,21 +42,22 @@ struct Reading {
     /// The bytes that the log has written since the latest measurement.
     unseen: AtomicU64,
     occupied: AtomicU64,
-    /// The free space that the postponed writes need, in bytes, or 0 if there are none.
+    /// The free bytes needed to resume postponed snapshots and checkpoints, or 0 if there are none.
     awaited: AtomicU64,
 }
 
 impl DiskSpace {
-    /// Watches the disk of this directory. It is nearly full while it has fewer free bytes than
-    /// `reserve`, or too few for a snapshot or a checkpoint. Must be called within a tokio runtime.
+    /// Starts monitoring the disk that holds `directory`. The disk counts as nearly full while it
+    /// has fewer than `reserve` free bytes, or too few for a pending snapshot or checkpoint. Must
+    /// be called within a tokio runtime.
     pub fn watch(directory: &Path, reserve: u64) -> Self {
         let space = Self::new(directory, reserve, true);
         spawn(watch(directory.to_owned(), Arc::downgrade(&space.reading)));
         space
     }
 
-    /// Returns `self` if it has a directory. Otherwise uses the store's disk, but only to limit
-    /// background writes.
+    /// Returns `self` if it already tracks a disk. Otherwise returns a tracker for the store's
+    /// disk, which limits background writes but takes no periodic measurements.
     pub(crate) fn or_of(self, store: &Store) -> Self {
         match (&self.reading.directory, store.integrity.directory()) {
             (None, Some(directory)) => Self::new(directory, DEFAULT_RESERVE, false),
@@ -79,8 +80,8 @@ impl DiskSpace {
         self.reading.is_below_reserve.load(Ordering::Relaxed) || self.has_postponed_write()
     }
 
-    /// Whether the disk is so full that the node must refuse its peers' writes too. The node needs
-    /// the remaining space to restart and to compact its log.
+    /// Whether the disk is so full that the node must refuse writes from peers as well as clients.
+    /// The node needs the remaining space to restart and to compact its log.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.reading.is_exhausted.load(Ordering::Relaxed)
     }
@@ -139,7 +140,7 @@ impl DiskSpace {
         }
     }
 
-    /// The free bytes at this moment. `u64::MAX` if they are unknown.
+    /// Measures the free space in bytes. Returns `u64::MAX` if it cannot be determined.
     pub(super) fn free(&self) -> u64 {
         let directory = self.reading.directory.as_deref();
         (directory.and_then(|directory| free_bytes(directory).ok())).unwrap_or(u64::MAX)
@@ -154,19 +155,19 @@ impl DiskSpace {
         free < self.reading.reserve
     }
 
-    /// The bytes that a background write must leave free, given the `free` bytes at its start.
+    /// How many bytes a background write must leave free, if `free` bytes were free when it began.
     pub(super) fn floor(&self, free: u64) -> u64 {
         self.reading.reserve.min(free - free / 3)
     }
 
-    /// The free bytes that are required to start a background write of `bytes`.
+    /// How many bytes must be free before a background write of the given size may start.
     pub(super) fn needed_for(&self, bytes: u64) -> u64 {
         (self.reading.reserve.saturating_add(bytes)).min(bytes.saturating_mul(3))
     }
 }
 
 impl Reading {
-    /// Records the free bytes, and logs each change of the disk's state.
+    /// Updates the low-space flags from a new measurement, and logs the changes.
     fn note(&self, free: u64) {
         self.unseen.store(0, Ordering::Relaxed);
         let is_below = free < self.reserve;
@@ -226,7 +227,7 @@ async fn watch(directory: PathBuf, reading: Weak<Reading>) {
     }
 }
 
-/// The number of bytes that are free on the disk of a directory.
+/// Returns the number of free bytes on the disk that holds `directory`.
 ///
 /// # Errors
 ///

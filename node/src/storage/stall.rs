@@ -1,4 +1,4 @@
-//! Notices a disk that has stopped finishing writes.
+//! Detects a hung disk: one that no longer completes writes.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -9,17 +9,17 @@ use crate::locks::lock;
 /// A disk counts as hung if a write is pending and none has finished for this long.
 const HUNG: Duration = Duration::from_secs(2);
 
-/// The time since which the log has been waiting for a write to finish. Clones share it.
+/// A stopwatch for how long the log has been waiting for a disk write. Clones share its state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Stall(Arc<Mutex<Option<Instant>>>);
 
 impl Stall {
-    /// Starts the clock, unless an earlier write is still pending.
+    /// Starts the stopwatch, unless it is already running for an earlier write.
     pub(crate) fn begin(&self) {
         lock(&self.0).get_or_insert_with(now);
     }
 
-    /// Restarts the clock at `since`. `None` stops it, and means that no write is pending.
+    /// Sets the stopwatch's start time. Pass `None` to stop it when no write is pending.
     pub(crate) fn set(&self, since: Option<Instant>) {
         *lock(&self.0) = since;
     }

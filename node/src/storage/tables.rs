@@ -1,4 +1,4 @@
-//! The redb tables of a store, except that of the blobs.
+//! A store's redb tables, except for the blob table.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -26,14 +26,14 @@ pub(super) const FORMAT_WITH_LOG: u64 = 4;
 pub(super) const IDENTITY: TableDefinition<&str, &[u8]> = TableDefinition::new("identity");
 pub(super) const FORMAT_KEY: &str = "format";
 pub(super) const IDENTITY_KEY: &str = "identity";
-/// Present if the store was closed.
+/// Present if the store was closed cleanly.
 pub(super) const CLOSED_KEY: &str = "closed";
 pub(super) const INCARNATION_KEY: &str = "incarnation";
-/// The incarnations of all nodes' stores, as they were when the node first ran.
+/// The incarnation (random id) of each node's store, as recorded when this node first ran.
 pub(super) const DISKS_KEY: &str = "disks";
 /// The latest known roster. Present once the cluster has begun to change its members.
 pub(super) const ROSTER_KEY: &str = "roster";
-/// How often the store was opened since it was created.
+/// The number of times the store has been opened since it was created.
 pub(super) const OPENED_KEY: &str = "opened";
 /// The layout of the log file, in format 4.
 pub(super) const LOG_KEY: &str = "log";
@@ -42,23 +42,24 @@ pub(super) const LOG_KEY: &str = "log";
 pub(super) const RECORDS: TableDefinition<(u16, u64, u32), &[u8]> = TableDefinition::new("records");
 /// The number of each process's first live record. Earlier records await deletion.
 pub(super) const BEGINS: TableDefinition<u16, u64> = TableDefinition::new("begins");
-/// The size of each piece of a record except the last, in bytes. With its header, a piece fills a
-/// 32 KiB page.
+/// Long records are split into pieces of this many bytes. A piece and its header fill a 32 KiB
+/// page.
 pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1000, (1 << 15) - (1 << 6));
 
-/// Filler that makes the file of a new store grow. It is deleted before the store has any record.
+/// Filler data that preallocates a new store's file. It is deleted before any record is written.
 const ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("room");
-/// A table after the preallocated space, which keeps redb from truncating the file.
+/// A table that is placed after the preallocated space, so that redb cannot truncate the file.
 const END_OF_ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("end of room");
-/// The bytes of filler in one page. The page cache groups data that is written together, and scans
-/// the whole group when a part is written again, so larger pieces would slow every sync.
+/// The size of each filler value, in bytes. Larger values would slow every later sync, because the
+/// page cache groups data that was written together, and scans the whole group when any part of it
+/// is overwritten.
 const PIECE_OF_ROOM: usize = (1 << 16) - (1 << 10);
 
 /// Commits a change of the identity table, and then an empty transaction.
 ///
-/// redb silently discards a damaged last commit, as if a crash had torn it. With a log file, redb
-/// commits are rare, so the change could still be the last commit when acknowledged writes depend
-/// on it. The empty transaction ensures that the last commit is safe to lose.
+/// redb silently discards a damaged last commit, as if a crash had torn it. A store with a log file
+/// rarely commits to redb, so this change could remain the last commit long after acknowledged
+/// writes have come to depend on it. The empty transaction makes the last commit safe to lose.
 pub(super) fn commit_twice(
     database: &Database,
     change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
@@ -69,7 +70,7 @@ pub(super) fn commit_twice(
     Ok(database.begin_write()?.commit()?)
 }
 
-/// Encodes a value into the identity table.
+/// Encodes `value`, and stores it under `key` in the identity table.
 pub(super) fn put(
     transaction: &WriteTransaction,
     key: &str,
@@ -96,7 +97,7 @@ pub(super) fn put_bytes(
     Ok(())
 }
 
-/// Decodes a value of the identity table.
+/// Reads and decodes the value stored under `key` in the identity table.
 pub(super) fn get<T: DeserializeOwned>(database: &Database, key: &str) -> Result<Option<T>, Error> {
     let bytes = get_bytes(database, key)?;
     bytes.map(|bytes| decode(key, &bytes)).transpose()
@@ -117,14 +118,14 @@ pub(super) fn get_number(database: &Database, key: &str) -> Result<Option<u64>, 
 
 pub(super) fn get_bytes(database: &Database, key: &str) -> Result<Option<Vec<u8>>, Error> {
     let table = match database.begin_read()?.open_table(IDENTITY) {
-        // The creation was interrupted before its first commit, so nothing was reported durable.
+        // Creating the store was interrupted before its first commit, so it never held any data.
         Err(TableError::TableDoesNotExist(_)) => return Err(Error::Empty),
         table => table?,
     };
     Ok(table.get(key)?.map(|bytes| bytes.value().to_vec()))
 }
 
-/// Applies entries to the tables. Replaced records stay until they are deleted.
+/// Applies entries to the tables. Does not delete the records that they replace.
 pub(super) fn apply(transaction: &WriteTransaction, entries: &[Entry]) -> Result<(), Error> {
     // Open the other tables only when they are needed, because each open table makes the commit
     // slower.
@@ -160,7 +161,7 @@ fn insert(
     Ok(())
 }
 
-/// The number of the first record of each process whose log has been replaced.
+/// Returns each process's first live record number. Omits processes whose log was never replaced.
 pub(super) fn begins(transaction: &ReadTransaction) -> Result<BTreeMap<u16, u64>, Error> {
     let table = transaction.open_table(BEGINS)?;
     let begins = table.iter()?.map(|entry| {
@@ -170,7 +171,8 @@ pub(super) fn begins(transaction: &ReadTransaction) -> Result<BTreeMap<u16, u64>
     begins.collect()
 }
 
-/// Visits the process, number and bytes of each record that `is_live` accepts, in order.
+/// Reassembles each record in `keys` for which `is_live` returns `true`, and calls `visit` with its
+/// process id, sequence number and bytes, in key order.
 pub(super) fn visit(
     transaction: &ReadTransaction,
     keys: RangeInclusive<(u16, u64, u32)>,
@@ -203,7 +205,7 @@ pub(super) fn visit(
     })
 }
 
-/// Preallocates space in the file of the tables: writes filler, and deletes it again.
+/// Preallocates about `room` bytes in the redb file, by writing filler data and deleting it.
 pub(super) fn set_aside(database: &Database, room: u64) -> Result<(), Error> {
     let piece = vec![0; PIECE_OF_ROOM];
     let pieces = room / PIECE_OF_ROOM as u64;

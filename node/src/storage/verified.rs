@@ -1,4 +1,4 @@
-//! Verifies the pages of the tables, and makes sure that they are on the disk.
+//! Detects corrupted pages in the redb file, and rewrites pages that a failed sync may have missed.
 //!
 //! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps a
 //! checksum of each page in memory, and verifies it on every read. A page gets its checksum when it
@@ -23,12 +23,12 @@ use super::integrity::{Integrity, forward_locks};
 use super::{Disk, FILE_NAME, UNSYNCED_MAX};
 use crate::environment::Access;
 
-/// The size of redb's smallest page, in bytes. Only its header is read or written in smaller units.
+/// The size of redb's smallest page, in bytes. Only the file header is accessed in smaller units.
 const PAGE: usize = 4096;
 /// The checksum of a page that has been neither written nor read.
 const UNKNOWN: u64 = 0;
 
-/// A disk whose reads fail unless they return what was last written or read.
+/// A disk wrapper that fails a read if a page has changed since it was last written or read.
 #[derive(Debug)]
 pub(super) struct VerifiedDisk {
     disk: Box<dyn Disk>,
@@ -36,7 +36,7 @@ pub(super) struct VerifiedDisk {
     checksums: Mutex<Vec<u64>>,
     integrity: Integrity,
     access: Access,
-    /// The bytes that were written back since the last sync.
+    /// The number of bytes written back to the disk after their first read, and not yet synced.
     written_back: AtomicUsize,
 }
 
@@ -90,8 +90,8 @@ impl VerifiedDisk {
     }
 }
 
-/// The number and the checksum of each page that an access touches. The checksums are [`UNKNOWN`]
-/// unless the access consists of whole pages.
+/// Yields the page number and checksum of each page that a read or write touches. All checksums are
+/// [`UNKNOWN`] unless the range starts and ends on page boundaries.
 fn pages(offset: u64, bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
     let first = (offset / PAGE as u64) as usize;
     let skipped = (offset % PAGE as u64) as usize;

@@ -1,4 +1,4 @@
-//! Group commit: all batches that arrive during one sync share the next.
+//! Group commit: all batches that arrive during one sync are made durable by the next sync.
 
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, TrySendError, sync_channel};

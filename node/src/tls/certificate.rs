@@ -1,4 +1,4 @@
-//! Reads the fields of a certificate that Quorate needs. Error strings complete the sentence "The
+//! Reads the certificate fields that Quorate needs. Error strings complete the sentence "The
 //! certificate …".
 
 use std::net::IpAddr;
@@ -43,8 +43,9 @@ pub(super) fn has_principal(certificate: &CertificateDer) -> bool {
     parse(certificate).is_ok_and(|it| it.valid_uri_names().any(|uri| uri.starts_with(SCHEME)))
 }
 
-/// The SHA-256 hash of the public key, in hexadecimal. A hash of the whole certificate would not
-/// identify it, because anyone can turn an ECDSA signature into another valid one.
+/// The SHA-256 hash of the public key, in hexadecimal. Revocation uses this hash, because a holder
+/// could change the hash of the whole certificate: anyone can turn an ECDSA signature into another
+/// valid one.
 pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
     let hash = digest(&SHA256, &parse(certificate)?.subject_public_key_info());
     let bytes = hash.as_ref().iter();
@@ -69,12 +70,12 @@ pub(super) fn invalid_from(not_after: SystemTime) -> SystemTime {
     not_after + Duration::from_secs(1)
 }
 
-/// The encoded elements of a sequence.
+/// Splits a DER sequence into its elements, without decoding them.
 fn fields(sequence: &[u8]) -> ASN1Result<Vec<Vec<u8>>> {
     yasna::parse_der(sequence, |it| it.collect_sequence_of(|it| it.read_der()))
 }
 
-/// The encoded element, or no bytes if the sequence is too short.
+/// Returns element `index` of a DER sequence, or an empty vector if there is no such element.
 fn field(sequence: &[u8], index: usize) -> ASN1Result<Vec<u8>> {
     Ok(fields(sequence)?.into_iter().nth(index).unwrap_or_default())
 }

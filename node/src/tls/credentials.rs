@@ -21,8 +21,8 @@ use super::list::Revoked;
 use super::verifier::NodeVerifier;
 use super::{Error, Files, Principal};
 
-/// The credentials from one load of the files. Session resumption is off, so each handshake
-/// verifies certificates.
+/// The TLS configuration built from the credential files. A reload replaces it. Session resumption
+/// is off, so that every handshake verifies certificates.
 pub(super) struct Credentials {
     pub(super) client: Arc<ClientConfig>,
     pub(super) server: Arc<ServerConfig>,
@@ -86,7 +86,7 @@ impl Credentials {
         Ok(credentials)
     }
 
-    /// Verifies a node's own certificate as its peers would, both as a client's and as a server's.
+    /// Verifies a node's own certificate as its peers would, for both client and server use.
     fn verify_own(
         &self,
         chain: &[CertificateDer],
@@ -110,7 +110,8 @@ impl Credentials {
         verified.map(drop).map_err(|error| defect(&error))
     }
 
-    /// The holder of a verified certificate, unless its key is revoked.
+    /// Returns the node or client that an already verified certificate names. Fails if its key is
+    /// revoked.
     pub(super) fn identify(
         &self,
         certificate: &CertificateDer,

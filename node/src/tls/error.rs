@@ -1,11 +1,11 @@
-//! The error for unusable files.
+//! The error type for TLS files that cannot be used.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 
-/// A certificate, a key or a revocation list cannot be used. The text never quotes a key.
+/// A certificate, key or revocation list cannot be used. The message never contains key material.
 #[derive(Debug, Error)]
 #[error("cannot use {}: {why}", file.display())]
 pub struct Error {

@@ -11,10 +11,10 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::{Error, certificate};
 
-/// The size at which a file is refused, in bytes.
+/// Files of this many bytes or more are rejected.
 const BYTES_MAX: u64 = 16 << 20;
 
-/// The files of one node or client. Certificates and keys are in PEM.
+/// The paths of a node's or client's TLS files. Certificates and keys are in PEM format.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Files {
@@ -24,24 +24,26 @@ pub struct Files {
     pub certificate: PathBuf,
     /// The unencrypted private key. Other users must have no access to it.
     pub key: PathBuf,
-    /// The list that [`revoke`](super::revoke) writes. It may be missing.
+    /// The revocation list, which [`revoke`](super::revoke) writes. The file need not exist.
     pub revoked: PathBuf,
-    /// A node's [copy](super::Tls::keep_revoked) of the list, which applies if the list is missing.
+    /// A node's [copy](super::Tls::keep_revoked) of the revocation list, used if the original is
+    /// missing.
     pub last_revoked: Option<PathBuf>,
 }
 
 impl Files {
-    /// The usual name of the file with the trusted authorities.
+    /// The default file name for the trusted certificate authorities.
     pub const AUTHORITIES: &str = "ca.pem";
-    /// The usual name of the revocation list.
+    /// The default file name for the revocation list.
     pub const REVOKED: &str = "revoked.txt";
 
-    /// The usual files in a directory, with `node-ID.pem` and `node-ID.key`.
+    /// Returns a node's default paths in `directory`, such as `node-ID.pem` and `node-ID.key`.
     pub fn of_node(directory: &Path, node: ProcessId) -> Self {
         Self::named(directory, &format!("node-{}", node.0))
     }
 
-    /// The usual files in a directory, with `client-NAME.pem` and `client-NAME.key`.
+    /// Returns a client's default paths in `directory`, such as `client-NAME.pem` and
+    /// `client-NAME.key`.
     pub fn of_client(directory: &Path, name: &str) -> Self {
         Self::named(directory, &format!("client-{name}"))
     }
@@ -103,7 +105,8 @@ pub(super) fn key_hash(file: &Path) -> Result<String, Error> {
     hash.map_err(|why| Error::new(file, format_args!("the certificate {why}")))
 }
 
-/// The DNS names and IP addresses among the subject alternative names of the certificate in a file.
+/// Reads the certificate in `file`, and returns the DNS names and IP addresses that it lists as
+/// subject alternative names.
 ///
 /// # Errors
 ///

@@ -23,8 +23,8 @@ use crate::network_error::Error;
 const BUFFER_BYTES: usize = 17 << 10;
 /// The longest time for which a refused connection stays open.
 const LINGER: Duration = Duration::from_secs(1);
-/// The longest time between two verifications of an open connection's certificate. A single timer
-/// for its expiry would miss a jump of the system clock.
+/// The maximum interval between checks of an open connection's certificate. Simply sleeping until
+/// the certificate expires would miss a jump in the system clock.
 const RECHECK: Duration = Duration::from_secs(3600);
 /// The phrases by which error messages refer to the other side's certificate.
 const OF_NODE: &str = "the node's certificate";
@@ -32,18 +32,18 @@ const PRESENTED: &str = "the presented certificate";
 
 type Socket = BufReader<TcpStream>;
 
-/// The verified certificate of the other side of a connection.
+/// The remote side's certificate, after it has been verified.
 pub(crate) struct Authenticated {
     pub(crate) principal: Principal,
     chain: Vec<CertificateDer<'static>>,
     tls: Tls,
     verified_by: Arc<Credentials>,
-    /// The start of the handshake, which is no later than the verification.
+    /// When the handshake started. This is a lower bound on when the chain was verified.
     verified_at: SystemTime,
 }
 
 impl Tls {
-    /// The handshake of the dialling side. The other side must be a node of the cluster.
+    /// Performs the dialling side's handshake. Fails unless the remote side is a cluster node.
     pub(crate) async fn connect(
         &self,
         stream: TcpStream,
@@ -95,8 +95,8 @@ impl Tls {
         }
     }
 
-    /// Accepts a connection of another protocol, such as HTTP, from any node or client of the
-    /// cluster. The caller must limit the number and the duration of these connections.
+    /// Accepts a TLS connection for a non-Quorate protocol, such as HTTP, from any node or client
+    /// of the cluster. The caller must limit the number and the duration of these connections.
     ///
     /// # Errors
     ///
@@ -130,8 +130,8 @@ impl Tls {
 }
 
 impl Authenticated {
-    /// Waits until the certificate expires or is revoked, or a reload removes its authority from
-    /// the trusted ones.
+    /// Waits until the certificate expires or is revoked, or until its authority is no longer
+    /// trusted after a reload.
     pub(crate) async fn until_invalid(&self) -> Error {
         let mut reloads = self.tls.0.credentials.subscribe();
         let mut expiry = certificate::expiry(&self.chain, self.verified_at);
@@ -165,8 +165,8 @@ impl Debug for Authenticated {
     }
 }
 
-/// Waits for the other side to close a refused connection. Closing it with unread data would reset
-/// it, and the other side might never read the reason.
+/// Drains a refused connection until the remote side closes it. Closing a socket with unread data
+/// sends a TCP reset, so the remote side might never read why it was refused.
 pub(crate) async fn linger(mut stream: impl AsyncRead + AsyncWrite + Unpin) {
     let drain = async {
         stream.shutdown().await?;
@@ -197,7 +197,7 @@ fn explain_dialled(error: io::Error) -> Error {
     }
 }
 
-/// Turns a network error into a denial, if it is a failure of TLS that a retry would repeat.
+/// Converts a permanent TLS failure into `Error::Denied`. Returns other errors unchanged.
 pub(crate) fn explain(error: Error) -> Error {
     let Error::Network(network) = &error else {
         return error;

@@ -9,10 +9,10 @@ use super::{Error, certificate};
 use crate::environment::secret;
 use crate::small_file::{self, PUBLIC};
 
-/// The start of the comment that has a list's id.
+/// The prefix of the comment line that holds a revocation list's id.
 const ID_PREFIX: &str = "# list ";
 
-/// The contents of a list.
+/// The parsed contents of a revocation list.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct Revoked {
     /// The SHA-256 hashes of the keys, in lower-case hexadecimal.
@@ -61,7 +61,7 @@ pub(super) fn read(list: &Path) -> Result<Option<Revoked>, Error> {
     Ok(Some(Revoked { keys, id }))
 }
 
-/// Whether a revocation list has the key of the certificate in a file.
+/// Returns whether the public key in the file `certificate` is on the revocation list.
 ///
 /// # Errors
 ///
@@ -71,10 +71,10 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
     Ok(revoked.keys.contains(&key_hash(certificate)?))
 }
 
-/// Adds the key of the certificate in a file to a revocation list. This revokes every certificate
-/// for that key, from any authority, at each node that [reloads](super::Tls::reload) the list. If
-/// the list is missing, a new one is created. Keys that a node remembers from an earlier list then
-/// stay revoked.
+/// Adds the public key in the file `certificate` to a revocation list. This revokes every
+/// certificate for that key, from any authority, at each node that [reloads](super::Tls::reload)
+/// the list. Creates the list if it is missing. In that case, keys that a node remembers from an
+/// earlier list stay revoked.
 ///
 /// # Errors
 ///

@@ -2,10 +2,10 @@
 //!
 //! TLS lies beneath the transport's frames, so protocols and models are unaware of it.
 //!
-//! A certificate names a [`Principal`] in a URI among its subject alternative names. Host names
-//! are not checked, so a node keeps its certificate when it moves. The transport checks that a
-//! node speaks only for itself, and each service checks its clients' [roles](ClientRole).
-//! `docs/operating/deployment.md` has the threat model.
+//! A certificate identifies its holder, a [`Principal`], by a URI in its subject alternative names.
+//! Host names are not checked, so a node can keep its certificate when it moves to another host.
+//! The transport checks that a node's id matches its certificate, and each service checks its
+//! clients' [roles](ClientRole). `docs/operating/deployment.md` has the threat model.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -69,7 +69,7 @@ struct Shared {
 }
 
 impl Tls {
-    /// Loads the files of a node of the named cluster.
+    /// Loads the TLS files for a node in `cluster`.
     ///
     /// # Errors
     ///
@@ -83,7 +83,8 @@ impl Tls {
         Self::load(files, cluster, Some(node), mode)
     }
 
-    /// Loads the files of a client of the named cluster. Only the nodes verify its certificate.
+    /// Loads the TLS files for a client of `cluster`. The client's certificate is not verified
+    /// until it connects to a node.
     ///
     /// # Errors
     ///
@@ -130,7 +131,8 @@ impl Tls {
         let revoked = revocation::reload(files, &previous.revoked)?;
         let current = Arc::new(Credentials::load(files, cluster, *node, revoked)?);
         revocation::warn_of_readmitted(files, &previous.revoked, &current.revoked);
-        // Only log a failure to write the copy, because a full disk must not prevent a revocation.
+        // If the copy of the revocation list cannot be written, log the error and continue, because
+        // a full disk must not prevent a revocation.
         if *keeps_revoked && let Err(error) = revocation::keep(files, &current.revoked) {
             tracing::error!(
                 %error,
@@ -142,7 +144,7 @@ impl Tls {
     }
 
     /// Writes the revoked keys to [`Files::last_revoked`], now and at each reload. Call this after
-    /// the node has opened its store, so that a failed start changes no directory.
+    /// the node has opened its store, so that a failed start leaves the data directory unchanged.
     ///
     /// # Errors
     ///

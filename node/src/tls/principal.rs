@@ -61,11 +61,11 @@ pub enum Principal {
 }
 
 impl Principal {
-    /// Checks the name of a client, which appears in URIs, file names and logs.
+    /// Validates a client name, which will appear in URIs, file names and logs.
     ///
     /// # Errors
     ///
-    /// The rule that the name violates.
+    /// If the name is invalid. The message describes the valid names.
     pub fn check_name(name: &str) -> Result<(), String> {
         match (1..=NAME_MAX).contains(&name.len()) && name.bytes().all(is_unreserved) {
             true => Ok(()),
@@ -84,8 +84,8 @@ impl Principal {
         }
     }
 
-    /// Finds the principal of `cluster` among a certificate's URIs. There must be exactly one. An
-    /// error completes the sentence "The certificate …".
+    /// Finds the one URI that belongs to `cluster`, and parses it. Fails if there are none or
+    /// several. The error string completes the sentence "The certificate …".
     pub(super) fn among(uris: &[&str], cluster: &str) -> Result<Self, String> {
         let prefix = prefix(cluster);
         let mut paths = uris.iter().filter_map(|uri| uri.strip_prefix(&prefix));
@@ -111,7 +111,7 @@ impl Principal {
     }
 }
 
-/// Omits a client's role, so the text identifies the holder across certificates.
+/// Omits a client's role, so that all certificates with the same client name display alike.
 impl Display for Principal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -8,7 +8,7 @@ use crate::small_file::{self, PRIVATE};
 
 const WAYS_OUT: &str = "restore it, or create an empty one to readmit all keys";
 
-/// The revoked keys at start: those in the list, or those in the copy if the list is missing.
+/// Loads the revoked keys at startup, falling back on the node's copy if the list is missing.
 pub(super) fn load(files: &Files) -> Result<Revoked, Error> {
     let listed = list::read(&files.revoked)?;
     let Some(copy) = &files.last_revoked else {
@@ -35,9 +35,9 @@ pub(super) fn reload(files: &Files, previous: &Revoked) -> Result<Revoked, Error
     }
 }
 
-/// Returns the revoked keys after reading the list `listed`. If the list has the same id as before,
-/// or none, it counts as edited and replaces the previous keys. A list with a different id was
-/// created from scratch, so its keys are added to the previous ones.
+/// Combines the `previous` revoked keys with `listed`, the list that was just read. If that list
+/// has the same id as before, or no id, it is treated as an operator's edit and replaces the
+/// previous keys. A different id means that it was recreated, so the previous keys stay revoked.
 fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
     let keys = previous.keys.difference(&listed.keys).count();
     if keys == 0 || listed.id.is_none() || listed.id == previous.id {
@@ -49,8 +49,8 @@ fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
         "the list was started again, and lacks keys that stay revoked: append a node's \
          last-revoked.txt to it, or delete its line \"# list\" to readmit them"
     );
-    // Give the merged result no id, so that a later reload does not mistake the new list or the
-    // lost one for an edit of it.
+    // Give the union no id. If it had the id of the old or the new list, reloading that list would
+    // look like an operator's edit, and would readmit the other list's keys.
     let keys = &previous.keys | &listed.keys;
     Revoked { keys, id: None }
 }
@@ -83,7 +83,7 @@ pub(super) fn warn_of_readmitted(files: &Files, previous: &Revoked, current: &Re
     }
 }
 
-/// Replaces the copy atomically and durably, unless it is up to date.
+/// Atomically and durably writes the node's copy of the revocation list, unless it is up to date.
 pub(super) fn keep(files: &Files, revoked: &Revoked) -> Result<(), Error> {
     let Some(copy) = &files.last_revoked else {
         return Ok(());

@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::{DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
-/// The usual verifier of rustls, without the check of the host name. The handshake checks the
+/// Like the default rustls verifier, but does not check the host name. The dialling side checks the
 /// certificate's [`Principal`](super::Principal) instead, before it sends any data.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {

@@ -1,4 +1,4 @@
-//! The comparison of two nodes' settings, in an optional frame after the hello.
+//! Compares two nodes' settings, which they exchange in an optional frame after the hello message.
 
 use quorate::protocol::ProcessId;
 
@@ -22,9 +22,9 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// Creates the settings check for the node `me`. `conflict` receives the ids and settings of
-    /// this node and of a peer. If they are unsafe together, it returns the reason, and the peer is
-    /// refused. Other differences are only logged.
+    /// Creates the settings check for node `me`. The `conflict` function is called with the ids and
+    /// settings of this node and a peer. If the two nodes cannot safely work together, it returns
+    /// the reason, and the peer is refused. Other differences are only logged.
     pub fn new(me: ProcessId, settings: FixedSettings, conflict: Conflict) -> Self {
         Self {
             me,
@@ -40,7 +40,7 @@ impl Agreement {
         }
     }
 
-    /// Logs the differences from the settings of a peer that was accepted.
+    /// Logs a warning for each setting that differs between this node and an accepted peer.
     pub(super) fn warn_of_differences(&self, peer: ProcessId, other: &FixedSettings) {
         for (setting, here) in &self.settings {
             if let Some(there) = other.get(setting).filter(|there| *there != here) {

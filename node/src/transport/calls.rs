@@ -64,8 +64,8 @@ impl Caller {
         self.client.principal.as_ref()
     }
 
-    /// Returns the caller if it has this role, and denies its request otherwise. A client that was
-    /// admitted in plain text has every role, and a node has none.
+    /// Returns `self` if the client has at least the `required` role. Otherwise sends a denial and
+    /// returns `None`. A plain-text client has every role, and a node's certificate grants none.
     #[must_use]
     pub fn require(self, required: ClientRole) -> Option<Self> {
         match self.principal() {
@@ -192,14 +192,14 @@ impl CallError {
         Self::new(true, format!("unexpected response: {answer:?}"))
     }
 
-    /// Whether the request had no effect because of a certificate, a missing role, or a mismatch
-    /// between TLS and plain text. Repeating the request does not help.
+    /// Whether the request was denied because of a rejected certificate, a missing role, or a
+    /// mismatch between TLS and plain text. It had no effect, and retrying does not help.
     pub fn is_denied(&self) -> bool {
         matches!(self, Self::NotDone { why } if why.starts_with(DENIED))
     }
 
-    /// Whether the request was not sent, because the node runs on a store of another cluster that
-    /// has the same name.
+    /// Whether the request was withheld because the node's store belongs to a different cluster
+    /// with the same name.
     pub fn is_wrong_store(&self) -> bool {
         matches!(self, Self::NotDone { why } if why.starts_with(WRONG_STORE))
     }
@@ -212,16 +212,17 @@ impl CallError {
     }
 }
 
-/// The error of a request that was sent once.
+/// Converts the failure of a request's only attempt into its final error.
 impl From<NoAnswer> for CallError {
     fn from(why: NoAnswer) -> Self {
         Self::new(why.is_unknown(), why)
     }
 }
 
-/// How long a client extends its timeout whenever part of a long response arrives.
+/// The minimum time that a client keeps waiting after part of a large response arrives, unless the
+/// request's deadline comes first.
 const AFTER_PROGRESS: Duration = Duration::from_millis(500);
-/// The minimum size of a request whose latency is used to estimate the link's bandwidth, in bytes.
+/// Only requests of at least this many bytes are timed to estimate the link's bandwidth.
 const MEASURED_MIN: usize = 1 << 16;
 
 /// A client's connections, one for each node. They are opened on demand, and shared by concurrent
@@ -230,9 +231,10 @@ const MEASURED_MIN: usize = 1 << 16;
 pub struct Calls<A> {
     hello: Hello,
     nodes: Vec<Address>,
-    /// The addresses that were learned later. They override `nodes`.
+    /// The addresses given to `set_address`. They override those in `nodes`.
     learned: Mutex<HashMap<ProcessId, Address>>,
-    /// The store incarnations of the cluster's initial nodes, as far as the client knows them.
+    /// The known ids (incarnations) of the founding nodes' disks. A node that reports different ids
+    /// belongs to another cluster.
     disks: Mutex<Disks>,
     settings: TransportSettings,
     tls: Option<Tls>,
@@ -249,7 +251,7 @@ type Dial<A> = BoxFuture<'static, Result<Arc<Calling<A>>, Arc<Error>>>;
 pub(crate) struct Calling<A> {
     /// Whether the node keeps a [`Roster`](super::Roster).
     pub(crate) has_rosters: bool,
-    /// The store incarnations that the node reported in its hello.
+    /// The disk ids that the node reported in its hello message. They identify its cluster.
     disks: Disks,
     outbox: Arc<Outbox>,
     numbers: AtomicU64,
@@ -258,7 +260,7 @@ pub(crate) struct Calling<A> {
     /// The last time at which part of a long response arrived. This extends the timeouts of all
     /// pending requests, because their responses are queued behind that one.
     progress: Arc<Mutex<Option<Instant>>>,
-    /// The size of the latest long request, in bytes, and the time until its response.
+    /// The size in bytes and the round-trip time of the latest large request.
     measured: Mutex<Option<(usize, Duration)>>,
     _running: DropGuard,
 }
@@ -266,7 +268,7 @@ pub(crate) struct Calling<A> {
 type PendingCalls<A> = HashMap<u64, oneshot::Sender<Result<A, Error>>>;
 
 impl<A: DeserializeOwned + Send + 'static> Calls<A> {
-    /// Creates a client's connections, without dialling yet. `nodes` are in the order of their ids.
+    /// Creates a connection pool, without dialling yet. `nodes` lists the addresses in id order.
     pub fn new(
         cluster: &str,
         protocol: &str,
@@ -289,7 +291,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         }
     }
 
-    /// Connects with these credentials, or in plain text if there are none.
+    /// Sets the TLS credentials for new connections. `None` means plain text.
     #[must_use]
     pub fn with_tls(self, tls: Option<Tls>) -> Self {
         Self { tls, ..self }
@@ -315,7 +317,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         lock(&self.learned).insert(node, address);
     }
 
-    /// From now on, refuses nodes whose hellos contradict these store incarnations.
+    /// Records the cluster's disk ids. From now on, a node that reports different ones is refused.
     pub(crate) fn expect_disks(&self, disks: Disks) {
         lock(&self.disks).extend(disks);
     }
@@ -384,8 +386,8 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         connection.ask(query, wait).await
     }
 
-    /// Like [`Calls::ask`], over a separate operator connection, which needs no client slot. Use it
-    /// for status requests.
+    /// Like [`Calls::ask`], but opens a separate operator connection, which does not count towards
+    /// the node's limit on client connections. Use it for status requests.
     ///
     /// # Errors
     ///
@@ -454,7 +456,6 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
     }
 }
 
-/// Waits for a connection until the deadline.
 async fn connected<C>(
     deadline: Instant,
     connection: impl Future<Output = Result<C, Arc<Error>>>,
@@ -470,8 +471,8 @@ impl<A> Calling<A> {
         lock(&self.waiting).is_some()
     }
 
-    /// Estimates the time to transmit a request. The client cannot observe the progress, so it
-    /// assumes the slowest supported link until it has measured a much faster one.
+    /// Estimates the time to transmit a request. The client cannot see how much has arrived, so it
+    /// assumes the slowest supported bandwidth until it has measured a much higher one.
     fn transmission(&self, bytes: usize) -> Duration {
         let measured = (bytes >= MEASURED_MIN)
             .then(|| *lock(&self.measured))
@@ -481,7 +482,8 @@ impl<A> Calling<A> {
     }
 }
 
-/// Removes a request from the pending ones when dropped, so that cancellation leaks no entry.
+/// A guard that removes a request from `waiting` on drop, so that a cancelled request does not
+/// leak.
 struct Awaited<'a, A>(&'a Calling<A>, u64);
 
 impl<A> Drop for Awaited<'_, A> {

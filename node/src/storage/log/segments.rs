@@ -1,6 +1,7 @@
 //! Maps positions in the log to offsets in its file.
 //!
-//! A position counts all bytes that the log has ever held, so no position is used twice.
+//! A position is a byte offset from the start of the log's whole history. File offsets are reused,
+//! but positions never are.
 
 use std::io::{self, Read};
 use std::ops::Range;
@@ -9,11 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::storage::Disk;
 
-/// The parts of the file, in the order in which the log uses them. They cover the file exactly
-/// once.
+/// The byte ranges (segments) that make up the log file, in the order in which the log fills them.
+/// They cover the whole file and do not overlap.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Segments {
-    /// The position of the first segment's first byte, and of the first frame.
+    /// The log position at which the first segment starts. The oldest frame starts there too.
     start: u64,
     offsets: Vec<Range<u64>>,
 }
@@ -23,7 +24,7 @@ impl Segments {
         self.start
     }
 
-    /// The size of all segments, in bytes.
+    /// The total size of the segments, in bytes.
     pub(super) fn capacity(&self) -> u64 {
         self.offsets.iter().map(|it| it.end - it.start).sum()
     }
@@ -51,7 +52,7 @@ impl Segments {
         self.push(end..end + bytes);
     }
 
-    /// Moves the space before a position to the end of the log.
+    /// Frees the file space before log position `start`, and moves it to the log's end for reuse.
     pub(super) fn recycle(&mut self, start: u64) {
         let old = std::mem::replace(self, Self::empty(start));
         let (kept, freed) = (old.locate(start..u64::MAX), old.locate(0..start));
@@ -70,7 +71,7 @@ impl Segments {
         }
     }
 
-    /// The bytes at these positions.
+    /// Returns a reader over the given range of log positions.
     pub(super) fn reader<'a>(&'a self, file: &'a dyn Disk, positions: Range<u64>) -> Cursor<'a> {
         Cursor {
             file,

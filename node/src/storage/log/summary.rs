@@ -8,7 +8,7 @@ use crate::storage::entry::{Begin, Entry};
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::storage) struct Summary {
-    /// The latest start of each process's log. It overrides the start recorded in the tables.
+    /// Where each process's log now begins. This overrides the value recorded in the tables.
     pub(in crate::storage) begins: BTreeMap<u16, Begin>,
     pub(super) roster: Option<Bytes>,
     /// The process whose log was replaced last.
@@ -29,7 +29,8 @@ impl Summary {
         }
     }
 
-    /// The process of an entry, if the entry is a record that has not been replaced.
+    /// Returns the process that wrote `entry`, or `None` if the entry is not a record or has been
+    /// replaced.
     pub(super) fn live_process(&self, entry: &Entry) -> Option<u16> {
         let Entry::Record {
             process, number, ..
