@@ -1,5 +1,5 @@
-//! Consecutive entries in memory, with one term for each batch. Both protocols build their logs on
-//! this.
+//! Consecutive log entries in memory, stored in batches whose entries share a term. Raft and
+//! Multi-Paxos both build their logs on this.
 
 use alloc::collections::VecDeque;
 use core::hash::{Hash, Hasher};
@@ -8,7 +8,7 @@ use derive_where::derive_where;
 
 use super::{Batch, Entries, Entry, Index, Position, Term};
 
-/// Batches without gaps, each with the index of its first entry. None is empty.
+/// A contiguous sequence of non-empty batches, each paired with the index of its first entry.
 #[derive_where(Clone, Default)]
 pub(crate) struct Runs<C> {
     batches: VecDeque<(Index, Batch<C>)>,
@@ -55,7 +55,7 @@ impl<C> Runs<C> {
         self.place(index).map(|place| self.batches[place].1.term())
     }
 
-    /// The first index of the run of entries that have the same term as the one at this index.
+    /// Walks back from `index` while the term stays the same, and returns the earliest such index.
     pub fn first_of_run(&self, index: Index) -> Option<Index> {
         let mut place = self.place(index)?;
         let term = self.batches[place].1.term();
@@ -65,7 +65,7 @@ impl<C> Runs<C> {
         Some(self.batches[place].0)
     }
 
-    /// The last index of this term. The terms must not decrease.
+    /// The index of the last entry with the given term. Requires the log to be sorted by term.
     pub fn last_of_term(&self, term: Term) -> Option<Index> {
         let end = (self.batches).partition_point(|(_, batch)| batch.term() <= term);
         let (first, batch) = self.batches.get(end.checked_sub(1)?)?;
@@ -93,7 +93,7 @@ impl<C> Runs<C> {
         }
     }
 
-    /// Drops the entries up to this index.
+    /// Drops the entries up to and including `index`.
     pub fn drop_through(&mut self, index: Index) {
         while let Some((first, batch)) = self.batches.front_mut() {
             let covered = (index + 1).saturating_sub(*first);
@@ -106,8 +106,8 @@ impl<C> Runs<C> {
         }
     }
 
-    /// The entries from `from` to `through`, batch by batch, with the first index and the term of
-    /// each.
+    /// Iterates over the entries in `from..=through`, one batch at a time. Each item holds the
+    /// index of its first entry, the term and the entries.
     pub fn range(
         &self,
         from: Index,
@@ -123,7 +123,7 @@ impl<C> Runs<C> {
             })
     }
 
-    /// Like [`Self::range`], with batches that share the entries.
+    /// Like [`Self::range`], but yields owned batches instead of slices. No entries are copied.
     pub fn parts(&self, from: Index, through: Index) -> impl Iterator<Item = (Index, Batch<C>)> {
         let place = self.place(from).filter(|_| from <= through);
         self.batches_from(place.unwrap_or(self.batches.len()))
@@ -182,7 +182,8 @@ impl<C> Runs<C> {
     }
 }
 
-// Equality ignores batch boundaries and the first index. The enclosing log compares the index.
+// Equality ignores batch boundaries and entry indices. The log that contains the `Runs` compares
+// the starting index itself.
 
 impl<C: PartialEq> PartialEq for Runs<C> {
     fn eq(&self, other: &Self) -> bool {

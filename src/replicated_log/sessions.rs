@@ -1,19 +1,20 @@
-//! Client sessions, which ensure that a retried command is applied only once (§8; thesis §6.3).
+//! Client sessions, which ensure that a retried command is applied only once (Raft paper §8;
+//! Ongaro's thesis §6.3).
 //!
 //! A session's id is the index of the entry that opened it. The client numbers its commands, and
 //! has at most one outstanding per session. It may retry that command at any server until it gets a
 //! reply. Concurrent commands need separate sessions.
 //!
-//! Servers detect duplicates and evict sessions while they apply the log, so they all make the same
-//! decisions. Sessions are therefore part of the snapshot, and an entry that opens a session
-//! carries the leader's limit on open sessions.
+//! All servers must make the same decisions about duplicates and evictions, so they make them while
+//! applying the log. For the same reason, sessions are part of the snapshot, and an entry that
+//! opens a session carries the leader's limit on open sessions.
 //!
 //! # Untrusted clients
 //!
 //! A session id is easy to guess, so each session belongs to a secret [`ClientId`], and rejects
 //! commands from other clients. If too many sessions are open, the least recently used are evicted.
-//! Eviction starts with clients that hold more than about an eighth of the limit, so a client that
-//! opens many sessions under one id evicts its own.
+//! Eviction starts with clients that hold more than about an eighth of the allowed sessions. A
+//! client that opens many sessions under one id therefore evicts its own sessions first.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -72,11 +73,11 @@ impl<C> Proposal<C> {
     }
 }
 
-/// The hard limit on open sessions, regardless of the limit in an entry. It affects eviction, so
-/// all servers must use the same value, and changing it breaks compatibility.
+/// The hard limit on open sessions. It caps the limit that an `OpenSession` entry carries. All
+/// servers must evict the same sessions, so changing this value breaks compatibility.
 pub const SESSIONS_MAX: u64 = 1 << 20;
 
-/// The origin of a command: the client, its session, and the command's number in it.
+/// Identifies a command by its client, its session and its sequence number.
 #[derive(
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
@@ -99,7 +100,7 @@ pub struct Session<Reply> {
     pub used: Index,
     /// The sequence number of the last applied command, or 0 if there is none.
     pub sequence: u64,
-    /// The reply to the last command of the session; `None` if it had none.
+    /// The cached reply to the last applied command, or `None` if no command has been applied yet.
     pub reply: Option<Reply>,
 }
 
@@ -120,7 +121,8 @@ pub enum Outcome<Reply> {
     Ended,
 }
 
-/// The session rules, which each protocol forwards to its own `Rules` trait.
+/// The rules for session ownership and duplicate detection. Each protocol implements them by
+/// delegating to its own `Rules` trait.
 pub(crate) trait SessionRules {
     fn may_use(&self, owner: ClientId, client: ClientId) -> bool;
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool;

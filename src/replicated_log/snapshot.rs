@@ -1,4 +1,4 @@
-//! Snapshots, and their transfer in chunks (§7).
+//! Snapshots, and their transfer in chunks (Raft paper §7).
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -18,7 +18,7 @@ use crate::protocol::{MISSED_MAX, Permute};
 pub struct Snapshot<M: StateMachine> {
     /// The position of the last entry that the snapshot covers.
     pub last: Position,
-    /// The snapshot's contents, in parts that fit into a message each.
+    /// The snapshot's contents, split into chunks that are sent one per message.
     pub chunks: Vec<Chunk<M>>,
 }
 
@@ -33,7 +33,7 @@ pub enum Chunk<M: StateMachine> {
     Machine(M::Chunk),
 }
 
-/// A chunk with its place in a snapshot.
+/// A chunk as it is sent to a follower, labelled with its snapshot and its chunk number.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -50,7 +50,7 @@ pub struct Part<M: StateMachine> {
 }
 
 impl<M: StateMachine> Snapshot<M> {
-    /// The chunk with this number.
+    /// Returns chunk `number`, ready to send, or `None` if the number is out of range.
     pub fn part(&self, number: u64) -> Option<Part<M>> {
         Some(Part {
             last: self.last,
@@ -61,18 +61,18 @@ impl<M: StateMachine> Snapshot<M> {
     }
 }
 
-/// Whether a snapshot can plausibly end `entries` entries beyond a follower's log. The follower
-/// cannot verify a snapshot's index, and a forged one must not exhaust the index space.
+/// Whether a follower can plausibly be the given number of entries behind a snapshot. The follower
+/// cannot verify a snapshot's index, so without a limit a forged snapshot could use up all indices.
 ///
-/// The limit grows with the term. A follower that has accepted a forged index may become the next
-/// leader, and the other servers must then accept that index too.
+/// The limit grows with the term, because a follower that has accepted a forged index may become
+/// the next leader. The other servers must still be able to accept that leader's snapshots.
 pub(crate) fn may_have_missed(entries: u64, term: Term) -> bool {
     const PER_TERM: u64 = 1 << 24;
     entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
 }
 
-/// The chunks that a follower has received of a snapshot. Volatile: a restarted follower requests
-/// all of them again.
+/// A snapshot that a follower has partly received. It is kept only in memory, so a follower that
+/// restarts requests all chunks again.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[derive(Permute)]
 #[permute(no_ids)]
@@ -102,7 +102,7 @@ impl<M: StateMachine> Installing<M> {
 }
 
 /// The progress of a snapshot transfer to one follower. The leader switches to a newer snapshot
-/// only if its log no longer has the entries that follow this one.
+/// only if it has discarded the log entries that directly follow the snapshot being sent.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct SentSnapshot<M: StateMachine> {
     /// The snapshot.
@@ -115,7 +115,7 @@ pub struct SentSnapshot<M: StateMachine> {
     pub is_acknowledged: bool,
 }
 
-/// What a leader sends after the response to a probe.
+/// What the leader sends next when a follower rejects a probe during a snapshot transfer.
 pub(crate) enum Resend {
     Probe(Index),
     Chunk,
@@ -136,7 +136,7 @@ impl<M: StateMachine> SentSnapshot<M> {
         self.received + self.in_flight.len() as u64
     }
 
-    /// Takes the next chunk, which is then in flight.
+    /// Returns the next chunk to send, and records it as in flight.
     pub(crate) fn take_next(&mut self) -> Option<Part<M>> {
         let part = self.snapshot.part(self.next())?;
         self.in_flight.push_back(part.chunk.size());
@@ -149,17 +149,19 @@ impl<M: StateMachine> SentSnapshot<M> {
             && limits.have_room(self.in_flight.iter().copied())
     }
 
-    /// Returns the index of a [probe] to send if the follower has acknowledged nothing since the
-    /// last heartbeat. The probe travels after the chunks in flight, so its response shows whether
-    /// they were lost or only slow.
+    /// If the follower has acknowledged no chunk since the last heartbeat, returns the log index to
+    /// send in a [probe]. The probe is queued behind the chunks in flight, so its response shows
+    /// whether they were lost or only slow.
     pub(crate) fn on_heartbeat(&mut self) -> Option<Index> {
         (!core::mem::take(&mut self.is_acknowledged)).then(|| probe::behind_chunks(self.next()))
     }
 
-    /// Handles a rejection of `index`. If it answers a probe that followed all sent chunks, the
-    /// unacknowledged chunks were lost. The leader then sends a second probe, and resends a chunk
-    /// only when that probe is rejected. Otherwise each response to a copy of the first probe would
-    /// trigger a retransmission.
+    /// Handles a follower's rejection of the message with log index `index`.
+    ///
+    /// If that message was a probe sent after all chunks in flight, those chunks were lost. The
+    /// leader sends a second probe with a different index, and resends a chunk only when that probe
+    /// is rejected too. The first probe may have been sent many times, so resending at once would
+    /// cause one retransmission per copy.
     pub(crate) fn on_rejected(&mut self, index: Index) -> Option<Resend> {
         if index != probe::behind_chunks(self.next()) {
             return None;
@@ -171,9 +173,9 @@ impl<M: StateMachine> SentSnapshot<M> {
         Some(Resend::Probe(probe::behind_chunks(self.next())))
     }
 
-    /// The follower needs the chunk `next` of the snapshot that ends at `last`. Returns whether
-    /// this changes the transfer's progress. A follower that has restarted needs the first chunk
-    /// again.
+    /// Handles a follower's request for chunk number `next` of the snapshot that ends at `last`.
+    /// Returns whether the transfer's progress changed. Progress can move backwards, because a
+    /// follower that has restarted needs the first chunk again.
     pub(crate) fn on_received(&mut self, last: Position, next: u64) -> bool {
         let chunks = self.snapshot.chunks.len() as u64;
         if last != self.snapshot.last || next >= chunks || next == self.received {

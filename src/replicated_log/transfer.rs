@@ -4,11 +4,11 @@ use core::num::NonZeroU16;
 
 use crate::protocol::{Permute, ProcessId};
 
-/// A transfer that is under way at a leader.
+/// A leader's state while it transfers leadership to another server.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq, Permute)]
 pub struct Transfer {
-    /// The target. If the request named none, this is `None` until a voter acknowledges the whole
-    /// log.
+    /// The server that is to become leader. If the request did not name one, this is `None` until a
+    /// voter has acknowledged the whole log.
     pub to: Option<ProcessId>,
     /// The number of heartbeats since the transfer began.
     pub heartbeats: u16,
@@ -23,7 +23,7 @@ impl Transfer {
         self.to.is_none_or(|to| to == server)
     }
 
-    /// Counts a heartbeat, up to `max`. Returns the count.
+    /// Increments the heartbeat count, saturating at `max`, and returns the new count.
     pub(crate) fn count_heartbeat(&mut self, max: NonZeroU16) -> u16 {
         self.heartbeats = self.heartbeats.saturating_add(1).min(max.get());
         self.heartbeats

@@ -7,10 +7,11 @@ use derive_where::derive_where;
 
 use crate::protocol::ProcessId;
 
-/// The most objects that a process resends to another one at a time.
+/// The maximum number of objects resent to one process at a time.
 const RESENT_MAX: usize = 1024;
 
-/// For each process, the objects whose latest change it has not acknowledged. No set is empty.
+/// Maps each process to the objects whose latest change it has not yet acknowledged. A process that
+/// is up to date has no entry.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Behind<K>(BTreeMap<ProcessId, BTreeSet<K>>);
@@ -23,7 +24,7 @@ impl<K> Behind<K> {
 }
 
 impl<K: Ord> Behind<K> {
-    /// Whether a process may lack the last change of an object.
+    /// Whether `process` has yet to acknowledge the latest change to `key`.
     pub fn contains(&self, process: ProcessId, key: &K) -> bool {
         let its = self.0.get(&process);
         its.is_some_and(|its| its.contains(key))
@@ -39,7 +40,7 @@ impl<K: Ord> Behind<K> {
         self.0.entry(process).or_default().insert(key);
     }
 
-    /// A process has acknowledged the last change of an object.
+    /// Records that `process` has acknowledged the latest change to `key`.
     pub(super) fn remove(&mut self, process: ProcessId, key: &K) {
         if let Some(its) = self.0.get_mut(&process) {
             its.remove(key);
@@ -49,8 +50,8 @@ impl<K: Ord> Behind<K> {
         }
     }
 
-    /// The objects to resend, each with the process that may lack it. There are at most
-    /// [`RESENT_MAX`] for each process, so that one that is down does not delay the others.
+    /// Yields each object to resend, paired with its recipient. Each recipient gets at most
+    /// [`RESENT_MAX`] objects, so that a crashed process's backlog does not delay the others.
     pub(super) fn to_resend(&self) -> impl Iterator<Item = (ProcessId, &K)> {
         self.iter().flat_map(|(process, keys)| {
             let some = keys.iter().take(RESENT_MAX);

@@ -1,4 +1,5 @@
-//! Tags, which identify and order writes, and vector clocks, which summarise sets of writes.
+//! Tags and vector clocks. A tag identifies and orders a write. A vector clock summarises a set of
+//! writes.
 
 use alloc::collections::BTreeMap;
 use core::fmt::{self, Debug};
@@ -7,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::ProcessId;
 
-/// A logical timestamp that is unique among the writes to an object. A write's tag is higher than
-/// the tags of the writes that it has observed.
+/// A logical timestamp that is unique among the writes to an object. A new write gets a higher tag
+/// than every write that its writer has observed.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tag {
     /// The logical time, starting at 1.
@@ -17,7 +18,7 @@ pub struct Tag {
     pub writer: ProcessId,
 }
 
-/// A value with the tag of its write.
+/// A value, paired with the tag (logical timestamp) of the write that produced it.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Tagged<V> {
     /// The tag.
@@ -26,13 +27,13 @@ pub struct Tagged<V> {
     pub value: V,
 }
 
-/// A vector clock, which counts the known writes of each process. The known writes of a process are
-/// always a prefix of its writes.
+/// A vector clock, with one counter per process. A counter of `n` stands for the first `n` writes
+/// by that process.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct VectorClock(BTreeMap<ProcessId, u64>);
 
 impl VectorClock {
-    /// The number of writes of this process.
+    /// Returns how many writes by `process` the clock includes.
     pub fn number(&self, process: ProcessId) -> u64 {
         self.0.get(&process).copied().unwrap_or(0)
     }

@@ -1,4 +1,4 @@
-//! The copies of objects on a disk.
+//! The durable state of a process that stores one copy of each object.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -9,16 +9,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::protocol::{Data, DiskState};
 
-/// A forced record: a process has changed its copy of an object.
+/// Records that a process changed its copy of an object. The record is forced: later messages and
+/// responses wait until it is durable.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Record<K, C> {
-    /// The object.
+    /// The object's name.
     pub key: K,
-    /// The copy.
+    /// The object's new state.
     pub copy: C,
 }
 
-/// The last copy of each object.
+/// A process's durable state: its latest copy of each object.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Durable<K, C>(pub BTreeMap<K, C>);

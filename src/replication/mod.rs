@@ -54,11 +54,11 @@ pub struct Request<K, W> {
     pub operation: Operation<W>,
 }
 
-/// An operation of a replicated object.
+/// An operation on a replicated object.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Operation<W> {
-    /// Changes the object. The response is [`Response::Written`]; a write-once register responds
-    /// with the value that it has.
+    /// Changes the object. The response is [`Response::Written`], except that a write-once register
+    /// responds with its stored value.
     Write(W),
     /// Returns the object's value. The response is [`Response::Value`].
     Read,
@@ -101,7 +101,6 @@ impl<T> Response<T> {
     }
 }
 
-/// The processes other than this one.
 fn others(processes: NonZeroU16, me: ProcessId) -> impl Iterator<Item = ProcessId> {
     let all = (0..processes.get()).map(ProcessId);
     all.filter(move |process| *process != me)

@@ -13,7 +13,8 @@ pub struct NumberLimit {
 }
 
 impl NumberLimit {
-    /// Whether to accept `number`, given the highest local number `held`. May raise the limit.
+    /// Whether to accept the sequence number `number` from a peer. `held` is the highest local
+    /// sequence number. A rejection may raise the limit for later calls.
     pub(super) fn allows(&mut self, number: u64, held: u64) -> bool {
         let limit = held.max(self.raised).saturating_add(MISSED_MAX);
         let allows = number <= limit.min(NUMBER_MAX);

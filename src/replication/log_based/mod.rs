@@ -14,9 +14,9 @@
 //! Value     ←  once its replica catches up         ←  Version of the leader's replica
 //! ```
 //!
-//! Each process answers its clients from its own replica. With [`Reads::Local`] it answers reads at
-//! once: clients then see all writes in the order of the log, their own included, but a value may
-//! be stale.
+//! Each process answers its clients from its own replica. With [`Reads::Local`], it answers reads
+//! without contacting the leader. In that mode, a read may be stale, but clients still see their
+//! own writes, and see all writes in log order.
 //!
 //! A process resends a request after a timeout, and when it learns of a new leader. The leader does
 //! not propose a write that is already in its log.
@@ -42,7 +42,7 @@ mod rules;
 pub use replica::{Part, Reached, Replica, Write};
 pub use rules::{Published, Rules};
 
-/// The value that a read returns.
+/// The read mode, which determines whether a read may return a stale value.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Reads {
     /// The latest value, confirmed by the leader. Reads are linearizable.
@@ -56,13 +56,13 @@ pub enum Reads {
 pub struct Configuration {
     /// The number of processes.
     pub processes: u16,
-    /// The value that a read returns.
+    /// Whether reads are linearizable or may be stale.
     pub reads: Reads,
     /// A process takes a snapshot when its log has more than this many committed entries.
     pub entries_max: u64,
 }
 
-/// Registers with names `K` and values `V`, on a replicated log.
+/// Registers that are replicated through a Raft log, with keys of type `K` and values of type `V`.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -92,7 +92,7 @@ pub struct LogBased<K: Data, V: Data, R = Published> {
 }
 
 impl<K: Data, V: Data> LogBased<K, V> {
-    /// Creates registers with the published rules.
+    /// Creates the protocol with its default rules, as published in the literature.
     ///
     /// # Errors
     ///
@@ -122,17 +122,17 @@ impl<K: Data, V: Data, R: Rules> LogBased<K, V, R> {
 pub struct State<K: Data, V: Data> {
     /// The Raft server, whose state machine is the replica.
     pub server: raft::State<Replica<K, V>>,
-    /// The requests without a response, by ticket.
+    /// The requests from this process's clients that have not been answered yet, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,
-    /// The reads forwarded to this leader, by process. A read's outcome is `None` until a quorum
-    /// confirms the leadership. It is then the version of the leader's replica.
+    /// The reads that each process has forwarded to this leader. A read's outcome is the version of
+    /// the leader's replica, or `None` until a quorum has confirmed that this server still leads.
     pub reads: BTreeMap<ProcessId, Repeatable<Option<u64>>>,
     /// Whether the replica has every write that this process's clients have observed. False after a
     /// restart, until the process answers a request that went through the leader.
     pub is_current: bool,
 }
 
-/// A request without a response.
+/// A client request that has not been answered yet.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Pending<K, V> {
     /// The request.
@@ -146,20 +146,20 @@ pub struct Pending<K, V> {
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Message<K: Data, V: Data> {
-    /// A message between servers of Raft.
+    /// A message between Raft servers.
     Raft(raft::Message<Replica<K, V>>),
     /// A process forwards a client's request to the leader.
     Forward {
         /// The request.
         request: Request<K, V>,
-        /// The sender's lowest pending ticket. The sender will never resend a lower one.
+        /// The ticket of the sender's oldest unanswered request. Earlier requests are never resent.
         oldest: Ticket,
     },
-    /// The leader's response to a read: a replica of this version is new enough.
+    /// The leader's response to a forwarded read.
     Version {
         /// The read's ticket.
         ticket: Ticket,
-        /// The version.
+        /// The version that the receiver's replica must reach before it answers the read.
         version: u64,
     },
 }
@@ -167,7 +167,7 @@ pub enum Message<K: Data, V: Data> {
 /// A timer of a process.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer {
-    /// A timer of the server of Raft.
+    /// One of the Raft server's timers.
     Raft(raft::Timer),
     /// Resends the request with this ticket to the leader.
     Forward(Ticket),

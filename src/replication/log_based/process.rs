@@ -9,7 +9,8 @@ use crate::raft::{self, Proposal, Raft, Role};
 use crate::replication::{Operation, Origin, Output, Request, Response, Ticket};
 
 impl<K, V> Pending<K, V> {
-    /// Whether the leader may not have the request yet, or its response may be lost.
+    /// Whether the request must still be resent to the leader on a timeout. This holds for every
+    /// pending write, and for a read until the leader responds.
     pub(super) fn waits_for_leader(&self) -> bool {
         self.version.is_none()
     }
@@ -21,7 +22,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
     pub(super) fn on_input(&mut self, input: Input<LogBased<K, V, R>>) {
         match input {
             Input::Start(durable) => {
-                // On the first start, the process's clients have not observed any write.
+                // Empty durable state means that this process's clients have seen no write yet.
                 self.state.is_current = durable == raft::Durable::default();
                 self.step_server(Input::Start(durable));
             }
@@ -48,13 +49,13 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         self.state.pending.insert(ticket, pending);
         let reads_locally = self.protocol.configuration.reads == Reads::Local;
         if reads_locally && (self.protocol.rules).may_answer_at_once(self.state.is_current) {
-            // Any version will do.
+            // A local read may be stale, so require only version 0. This call ignores writes.
             self.on_version(ticket, 0);
         }
         self.forward(ticket);
     }
 
-    /// Forwards a request that waits for the leader, for the first time or again.
+    /// Sends or resends a pending request to the leader, unless the leader has already responded.
     fn forward(&mut self, ticket: Ticket) {
         let Some(pending) = self.state.pending.get(&ticket) else {
             return;
@@ -72,7 +73,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// The leader of this term, if the process has heard from it.
+    /// The leader of the current term, if this process has heard from it.
     fn leader(&self) -> Option<ProcessId> {
         self.state.server.leader(self.me)
     }
@@ -110,8 +111,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// Begins a read round (ReadIndex), once for each read: the leader answers a repeated request
-    /// with the same version.
+    /// Starts a ReadIndex round for a new read. A resent read starts no new round, and is answered
+    /// with the version that the first round produced.
     fn on_read(&mut self, origin: Origin) {
         let Origin {
             process,
@@ -141,7 +142,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// The leader has confirmed a read: a replica of this version may answer it.
+    /// Records the version that the replica must reach before it answers a pending read. Answers
+    /// the read at once if the replica is already that far.
     fn on_version(&mut self, ticket: Ticket, version: u64) {
         let Some(pending) = self.state.pending.get_mut(&ticket) else {
             return;
@@ -158,7 +160,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         &self.state.server.applied.machine
     }
 
-    /// Whether the leader's log has a write, committed or not.
+    /// Whether the log contains the write that `process` forwarded with `ticket`, committed or not.
     fn is_in_log(&self, process: ProcessId, ticket: Ticket) -> bool {
         let server = &self.state.server;
         let open = server.log.range(server.commit + 1, server.log.last().index);
@@ -198,8 +200,9 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// Steps the server of Raft. Then answers requests that newly applied entries allow, forwards
-    /// pending requests to a new leader, and compacts a long log.
+    /// Passes an input to the Raft server. Afterwards, answers the requests that were waiting for
+    /// the newly applied entries, resends pending requests if the leader has changed, and compacts
+    /// the log if it is too long.
     fn step_server(&mut self, input: Input<Raft<Replica<K, V>>>) {
         let (committed, led_by) = (self.state.server.commit, self.leader());
         let mut own = EffectList::new();
@@ -243,7 +246,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
                 }
                 self.tell_version(reply.process, reply.ticket, reply.version);
             }
-            // The process resends the read after a timeout.
+            // Forget the refused reads, so that they are treated as new when they are resent.
             raft::Output::Refused {
                 request: raft::Request::Read(refused),
                 ..
@@ -254,7 +257,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
                     }
                 }
             }
-            // `step_server` answers writes whose entries are applied.
+            // Writes need no handling here, because `step_server` answers them once they are
+            // applied.
             _ => {}
         }
     }

@@ -10,7 +10,7 @@ use crate::protocol::{Data, ProcessId};
 use crate::raft::{Entry, StateMachine};
 use crate::replication::{Origin, Repeatable, Ticket};
 
-/// The registers after some entries of the log.
+/// The state of the registers after a prefix of the log has been applied.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Replica<K, V> {
@@ -18,14 +18,14 @@ pub struct Replica<K, V> {
     pub version: u64,
     /// The value of each register that was written.
     pub registers: BTreeMap<K, V>,
-    /// The applied writes that each process may still resend, kept to detect duplicates.
+    /// The tickets of applied writes that each process may still resend. Used to detect duplicates.
     pub applied: BTreeMap<ProcessId, Repeatable<()>>,
 }
 
 /// A write, as stored in the log.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Write<K, V> {
-    /// The process whose client writes, and its ticket.
+    /// The process that received the write from a client, and the request's ticket.
     pub origin: Origin,
     /// The register.
     pub key: K,
@@ -34,7 +34,7 @@ pub struct Write<K, V> {
 }
 
 impl<K, V> Write<K, V> {
-    /// Whether a log entry is the write that this process has forwarded with this ticket.
+    /// Whether `entry` holds the write that `process` forwarded with `ticket`.
     pub fn is_in(entry: &Entry<Self>, process: ProcessId, ticket: Ticket) -> bool {
         match entry {
             Entry::Command { command, .. } => {
@@ -45,21 +45,21 @@ impl<K, V> Write<K, V> {
     }
 }
 
-/// The version that a replica had reached when this request of a process was answered.
+/// The state machine's reply to a read or a write. It reports the replica's version.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Reached {
-    /// The process.
+    /// The process that received the request from a client.
     pub process: ProcessId,
     /// The request's ticket.
     pub ticket: Ticket,
-    /// The version.
+    /// The replica's version just after it executed the request.
     pub version: u64,
 }
 
-/// A part of a replica, in a snapshot.
+/// One chunk of a replica's snapshot.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Part<K, V> {
-    /// [`Replica::version`]: the first part.
+    /// The value of [`Replica::version`]. This is always the first chunk.
     Version(u64),
     /// A register.
     Register(K, V),
@@ -68,7 +68,9 @@ pub enum Part<K, V> {
 }
 
 impl<K, V> Replica<K, V> {
-    /// Whether the write was applied. The result is valid only while `process` may still resend it.
+    /// Whether the write that `process` forwarded with `ticket` has been applied. The replica
+    /// forgets a write once `process` reports that it will not resend it, and returns `false` from
+    /// then on.
     pub fn has_applied(&self, process: ProcessId, ticket: Ticket) -> bool {
         let applied = self.applied.get(&process);
         applied.is_some_and(|applied| applied.outcomes.contains_key(&ticket))
@@ -83,7 +85,7 @@ impl<K, V> Replica<K, V> {
 
 impl<K: Data, V: Data> StateMachine for Replica<K, V> {
     type Command = Write<K, V>;
-    /// A process, and the ticket of its read.
+    /// Identifies a read by the process that forwarded it and by its ticket.
     type Query = (ProcessId, Ticket);
     type Reply = Reached;
     type Chunk = Part<K, V>;

@@ -13,7 +13,7 @@ use crate::replication::{SetWrite, Tag, Tagged};
 pub trait DataType: 'static {
     /// A client's write request.
     type Write: Data;
-    /// What a write does to each copy.
+    /// The change that a write makes, in the form that every replica applies.
     type Effect: Data;
     /// The state of a replica. The default is the initial state.
     type State: Data + Default;
@@ -23,13 +23,14 @@ pub trait DataType: 'static {
     /// Computes a write's effect, at the process that received the request.
     fn prepare(state: &Self::State, write: Self::Write, tag: Tag) -> Self::Effect;
 
-    /// Applies an effect to a copy.
+    /// Applies an effect to a replica's state.
     fn apply(state: &mut Self::State, effect: &Self::Effect);
 
-    /// The value of a copy.
+    /// Returns the value that a read of `state` observes.
     fn value(state: &Self::State) -> Self::Value;
 
-    /// The write's own tag, if the effect carries it. A removal carries only the tags of additions.
+    /// Returns the tag of the write that produced `effect`, if the effect contains it. For example,
+    /// a set removal returns `None`, because it holds only the tags of the additions it cancels.
     fn tag(effect: &Self::Effect) -> Option<Tag>;
 }
 
@@ -95,19 +96,19 @@ impl<V: Data + 'static> DataType for LastWriterWins<V> {
 #[derive(Clone, Copy, Debug)]
 pub struct ObservedRemoveSet<E>(PhantomData<E>);
 
-/// What a write does to each copy of an [`ObservedRemoveSet`].
+/// The change that a write makes to each replica of an [`ObservedRemoveSet`].
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum SetEffect<E> {
-    /// An addition of an element, with its tag.
+    /// Adds an element. The tag identifies this addition.
     Add(E, Tag),
-    /// A removal of an element, which cancels the additions with these tags.
+    /// Removes an element by cancelling the additions that have these tags.
     Remove(E, BTreeSet<Tag>),
 }
 
 impl<E: Data + 'static> DataType for ObservedRemoveSet<E> {
     type Write = SetWrite<E>;
     type Effect = SetEffect<E>;
-    /// The elements, each with the tags of its additions.
+    /// Maps each element to the tags of the writes that added it.
     type State = BTreeMap<E, BTreeSet<Tag>>;
     type Value = BTreeSet<E>;
 

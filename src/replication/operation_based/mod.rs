@@ -20,10 +20,10 @@
 //!
 //! # Causal delivery
 //!
-//! Each update carries a [`VectorClock`] of the updates that its writer had applied. A receiver
-//! buffers the update until it has applied those dependencies, and discards duplicates. Processes
-//! may apply concurrent updates in different orders, so convergence depends on the [data
-//! type](DataType).
+//! Each update carries its dependencies: a [`VectorClock`] of the updates that its writer had
+//! already applied. A receiver buffers the update until it has applied those dependencies, and
+//! discards duplicates. Processes may apply concurrent updates in different orders, so convergence
+//! depends on the [data type](DataType).
 //!
 //! Messages may be lost, so a writer resends its updates until all processes acknowledge them. If
 //! the writer fails permanently, some processes may never apply one of its updates, or any update
@@ -53,14 +53,14 @@ pub use data_type::{DataType, LastWriterWins, ObservedRemoveSet, Register, SetEf
 pub use records::{Durable, Record};
 pub use rules::{Published, Rules};
 
-/// The maximum number of updates buffered for missing dependencies. Further updates are dropped,
-/// and their writers resend them.
+/// The maximum number of updates that a process buffers while it waits for their dependencies.
+/// Further updates are dropped, and their writers resend them.
 pub const EARLY_MAX: usize = 1024;
 
 /// The maximum number of updates resent to one process per timeout.
 pub const RESENT_MAX: usize = 1024;
 
-/// Objects of the data type `T`, with names `K`.
+/// Replicated objects of data type `T`, identified by keys of type `K`.
 ///
 /// ```
 /// use std::num::NonZeroU16;
@@ -90,7 +90,7 @@ pub struct OperationBased<K, T, R = Published> {
 }
 
 impl<K: Data, T: DataType> OperationBased<K, T> {
-    /// Creates objects that are replicated on `processes` processes, with the published rules.
+    /// Creates the protocol for the given number of processes, with the default (published) rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
@@ -117,16 +117,16 @@ impl<K: Data, T: DataType, R: Rules> OperationBased<K, T, R> {
 /// A write, as it is sent to all processes.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Update<K, E> {
-    /// The updates that its writer had applied.
+    /// The write's causal dependencies: the updates that the writer had applied before it.
     pub needs: VectorClock,
-    /// The object.
+    /// The object's name.
     pub key: K,
-    /// What the write does to a copy.
+    /// The change that each replica applies to the object.
     pub effect: E,
 }
 
 impl<K, E> Update<K, E> {
-    /// The update's sequence number at its writer, starting at 1.
+    /// Returns the update's sequence number among the updates made by `writer`, starting at 1.
     pub fn number(&self, writer: ProcessId) -> u64 {
         self.needs.number(writer) + 1
     }
@@ -137,20 +137,20 @@ impl<K, E> Update<K, E> {
 pub struct State<K: Data, T: DataType> {
     /// The durable state, including records that are still being written.
     pub stored: Durable<K, T>,
-    /// The updates that wait for a dependency, by writer and sequence number.
+    /// The updates that arrived before their dependencies, keyed by writer and sequence number.
     pub early: BTreeMap<(ProcessId, u64), Update<K, T::Effect>>,
-    /// How many of this process's updates each process has applied, as far as is known.
+    /// How many of the local process's updates each process has acknowledged.
     pub delivered: VectorClock,
 }
 
 /// A message.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<K, E> {
-    /// A process has made an update.
+    /// An update that the sender has made, for the receiver to apply.
     Update(Update<K, E>),
-    /// Acknowledges that the sender has the receiver's updates up to `number` on disk.
+    /// Acknowledges that an update, and all earlier ones by the same writer, are durably applied.
     Delivered {
-        /// The number of the update.
+        /// The sequence number of the acknowledged update.
         number: u64,
     },
 }
@@ -277,13 +277,14 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         self.emit(Output { ticket, response });
     }
 
-    /// The tag of a process's write, if the process had applied these updates.
+    /// Returns the tag for a write by `writer`. `applied` is the writer's clock before the write.
     fn tag(&self, writer: ProcessId, applied: &VectorClock) -> Tag {
         let number = self.protocol.rules.number(applied);
         Tag { number, writer }
     }
 
-    /// Applies a record and forces it, because later messages and responses may depend on it.
+    /// Applies a record and persists it. Later messages and responses wait until it is durable,
+    /// because they may depend on it.
     fn store(&mut self, record: Record<K, T::Effect, T::State>) {
         self.state.stored.fold(&record);
         self.persist(record);
@@ -329,7 +330,7 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         self.send(writer, Message::Delivered { number });
     }
 
-    /// Records that `from` has applied this process's updates up to `number`.
+    /// Records that process `from` has applied the first `number` updates made by this process.
     fn on_delivered(&mut self, from: ProcessId, number: u64) {
         if number <= self.state.stored.clock.number(self.me) {
             self.state.delivered.advance(from, number);

@@ -1,4 +1,4 @@
-//! The log records, and the durable state that replaying them restores.
+//! The log records, and the durable state that is rebuilt from them.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -10,12 +10,12 @@ use super::{DataType, Update};
 use crate::protocol::{Data, DiskState, ProcessId};
 use crate::replication::VectorClock;
 
-/// A log record. All records are forced.
+/// A log record. Every record is forced: later messages and responses wait until it is durable.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<K, E, S> {
-    /// The process has made an update.
+    /// This process has made an update for one of its clients.
     Written {
-        /// The process.
+        /// This process's id.
         writer: ProcessId,
         /// The update.
         update: Update<K, E>,
@@ -23,14 +23,14 @@ pub enum Record<K, E, S> {
         /// can discard them.
         everywhere: u64,
     },
-    /// The process has applied another one's update.
+    /// This process has applied an update from another process.
     Delivered {
-        /// The process that has made it.
+        /// The process that made the update.
         writer: ProcessId,
         /// The update.
         update: Update<K, E>,
     },
-    /// The clock of applied updates. Written by compaction.
+    /// The vector clock that counts the applied updates. Written by compaction.
     Clock(VectorClock),
     /// An object's state. Written by compaction.
     Object(K, S),
@@ -43,9 +43,10 @@ pub enum Record<K, E, S> {
 pub struct Durable<K: Data, T: DataType> {
     /// The updates that the process has applied.
     pub clock: VectorClock,
-    /// The states of the objects after the applied updates.
+    /// The current state of each object.
     pub objects: BTreeMap<K, T::State>,
-    /// The local updates that some process had not acknowledged at the last local write, by number.
+    /// This process's updates that may need resending, by sequence number. Updates that all
+    /// processes have acknowledged are removed at the next local write.
     pub unconfirmed: BTreeMap<u64, Update<K, T::Effect>>,
 }
 
@@ -93,7 +94,7 @@ impl<K: Data, T: DataType> DiskState for Durable<K, T> {
         self.fold(record);
     }
 
-    /// One record for each object, so that none is large.
+    /// Returns a separate record for each object, to keep the records small.
     fn records(&self) -> Vec<Self::Record> {
         let clock =
             (self.clock != VectorClock::default()).then(|| Record::Clock(self.clock.clone()));

@@ -7,19 +7,20 @@ use crate::replication::VectorClock;
 /// The rules of operation-based replication, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether update `number` is a duplicate, given that the process has applied `delivered`
-    /// updates from the same writer.
+    /// Whether the update with sequence number `number` is a duplicate. `delivered` is how many
+    /// updates the process has already applied from the same writer.
     fn is_delivered(&self, number: u64, delivered: u64) -> bool {
         number <= delivered
     }
 
-    /// Whether an update may be applied. `applied` must include all its dependencies, `needs`
-    /// (Ahamad et al. 1995, section 3).
+    /// Whether an update may be applied. Its dependencies (`needs`) must all be among the updates
+    /// that the process has already `applied` (Ahamad et al. 1995, section 3).
     fn is_ready(&self, needs: &VectorClock, applied: &VectorClock) -> bool {
         applied.includes(needs)
     }
 
-    /// The number in a new write's tag. It exceeds the tag numbers of all `applied` updates.
+    /// Returns the logical time for a new write's tag. It is later than that of every update that
+    /// the writer has already applied.
     fn number(&self, applied: &VectorClock) -> u64 {
         applied.total().saturating_add(1)
     }

@@ -10,15 +10,15 @@ use super::{
 use crate::protocol::{Data, Input, NUMBER_MAX, Step};
 use crate::replication::{Operation, Output, Request, Response, Ticket};
 
-/// The state of a backup, or of a process without a copy.
+/// The state of a process other than the primary: a backup, or one that only forwards requests.
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Member<K, V> {
     /// The backup's registers. Empty if the process is not a backup.
     pub copies: Copies<K, V>,
-    /// The forwarded requests without a response, by ticket.
+    /// The requests that were forwarded to the primary and have not been answered yet, by ticket.
     pub pending: BTreeMap<Ticket, Request<K, V>>,
-    /// The local reads that wait for the backup to catch up, by ticket.
+    /// The local reads that are delayed until this backup has caught up, by ticket.
     pub reads: BTreeMap<Ticket, K>,
 }
 
@@ -63,7 +63,7 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
         self.forward(ticket);
     }
 
-    /// Answers the reads that wait, unless the backup is catching up.
+    /// Answers the queued local reads, unless this backup is still catching up.
     fn answer_reads(&mut self) {
         let Copies { number, newest, .. } = self.state.copies;
         if !self.protocol.rules.may_answer(number, newest) {
@@ -77,7 +77,7 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
         }
     }
 
-    /// Forwards a request, for the first time or again, if it has no response.
+    /// Sends or resends a request to the primary, unless it has already been answered.
     fn forward(&mut self, ticket: Ticket) {
         let Some(request) = self.state.pending.get(&ticket).cloned() else {
             return;
@@ -95,8 +95,8 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
         }
     }
 
-    /// Applies a write from the primary, unless it is a duplicate or follows a gap. After a gap,
-    /// the acknowledgement shows the primary where to resume.
+    /// Applies a write from the primary, unless it is a duplicate or earlier writes are missing. If
+    /// any are missing, the acknowledgement shows the primary where to resume.
     fn on_replicate(&mut self, after: u64, write: Replicated<K, V>) {
         let (held, number) = (self.state.copies.number, write.written.number);
         if self.protocol.rules.applies(held, after, number) {

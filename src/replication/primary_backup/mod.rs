@@ -13,7 +13,7 @@
 //! Read      →  Forward                →   Respond with the value
 //! ```
 //!
-//! A process that has a copy may answer reads itself ([`Reads::Any`]).
+//! With [`Reads::Any`], a backup answers reads from its own copy instead of forwarding them.
 //!
 //! Membership is fixed, and there is no failover. No write completes while the primary is down.
 //! With [synchronous](Replication::Synchronous) replication, a backup that is down also blocks
@@ -26,8 +26,8 @@
 //! its sender's lowest pending ticket, and the primary forgets the tickets below it.
 //!
 //! The primary numbers the writes and sends them in order, one per message. A lagging backup
-//! receives only the latest write to each register. While it catches up, its state may therefore
-//! match no prefix of the writes, so it delays reads until it has caught up.
+//! receives only the latest write to each register, so it may pass through states that the primary
+//! never had. It therefore delays reads until it has caught up.
 
 use alloc::collections::BTreeMap;
 use alloc::format;
@@ -58,21 +58,22 @@ pub const PRIMARY: ProcessId = ProcessId(0);
 /// The maximum number of writes resent to one backup per timeout.
 pub const RESENT_MAX: usize = 1024;
 
-/// The time at which the primary responds to a write.
+/// Whether the primary waits for the backups before it responds to a write.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Replication {
-    /// Once all backups have it on disk.
+    /// The primary responds once the write is also durable on all backups.
     Synchronous,
-    /// Once the primary has it on disk.
+    /// The primary responds as soon as the write is durable on its own disk.
     Asynchronous,
 }
 
 /// The processes that answer reads.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Reads {
-    /// The primary.
+    /// Only the primary answers reads.
     Primary,
-    /// The process that takes the request, if it has a copy; otherwise the primary.
+    /// The primary and the backups answer reads locally. Other processes forward them to the
+    /// primary.
     Any,
 }
 
@@ -81,10 +82,10 @@ pub enum Reads {
 pub struct Configuration {
     /// The number of processes. The first is the primary.
     pub processes: u16,
-    /// The number of backups, whose ids are `1..=backups`. Any remaining processes hold no copy and
-    /// only forward requests.
+    /// The number of backups. The backups have the ids `1..=backups`. Any remaining processes store
+    /// no registers and only forward requests.
     pub backups: u16,
-    /// The time at which the primary responds to a write.
+    /// Whether the primary waits for the backups before it responds to a write.
     pub replication: Replication,
     /// The processes that answer reads.
     pub reads: Reads,
@@ -108,7 +109,7 @@ pub enum ConfigurationError {
     },
 }
 
-/// Registers with names `K` and values `V`, at a primary and its backups.
+/// Registers with primary–backup replication. Keys have type `K`, and values have type `V`.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -140,7 +141,7 @@ pub struct PrimaryBackup<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> PrimaryBackup<K, V> {
-    /// Creates registers with the published rules.
+    /// Creates the protocol with its default rules, as published in the literature.
     ///
     /// # Errors
     ///
@@ -194,7 +195,7 @@ impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
 pub enum State<K, V> {
     /// The primary.
     Primary(Primary<K, V>),
-    /// A backup, or a process without a copy.
+    /// A backup, or a process that only forwards requests.
     Member(Member<K, V>),
 }
 
@@ -205,15 +206,15 @@ pub enum Message<K, V> {
     Forward {
         /// The request.
         request: Request<K, V>,
-        /// The sender's lowest pending ticket. The sender will never resend a lower one.
+        /// The ticket of the sender's oldest unanswered request. Earlier requests are never resent.
         oldest: Ticket,
     },
     /// The primary's response to [`Message::Forward`].
     Respond(Output<Option<V>>),
-    /// The primary sends a backup a write.
+    /// The primary sends a write to a backup.
     Replicate {
-        /// The backup must already have the writes up to this number. Any writes between it and
-        /// `write` have been overwritten.
+        /// The backup may apply `write` only if it has the writes up to this sequence number. The
+        /// primary skips any writes in between, because they have been overwritten.
         after: u64,
         /// The write.
         write: Replicated<K, V>,

@@ -17,17 +17,18 @@ use crate::replication::{Operation, Origin, Output, Repeatable, Request, Respons
 pub struct Primary<K, V> {
     /// The registers.
     pub copies: Copies<K, V>,
-    /// The applied writes that each process may still resend, kept to detect duplicates.
+    /// The tickets of applied writes that each process may still resend. Used to detect duplicates.
     pub applied: BTreeMap<ProcessId, Repeatable<u64>>,
-    /// The highest write number that each backup has acknowledged. A backup has no entry until it
-    /// first responds after the primary starts.
+    /// The highest write number that each backup has acknowledged. A backup has no entry if it has
+    /// not responded since the primary last started.
     pub backups: BTreeMap<ProcessId, u64>,
-    /// The origin and ticket of each write that waits for the backups, by write number.
+    /// The writes that the backups have yet to acknowledge, by write number. Each value holds the
+    /// process and the ticket to respond to.
     pub waiting: BTreeMap<u64, (ProcessId, Ticket)>,
 }
 
 impl<K: Data, V: Data, R: Rules> PrimaryBackup<K, V, R> {
-    /// The primary's only timer runs while a backup may lack writes.
+    /// Returns the primary's active timers: the resend timer if a backup may be behind, else none.
     pub(super) fn primary_timers(&self, primary: &Primary<K, V>) -> &'static [Timer] {
         let number = primary.copies.number;
         let mut backups = self.backups();
@@ -104,7 +105,8 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
         (self.protocol.rules).is_repeated(origin.ticket, oldest, is_applied)
     }
 
-    /// A write was forwarded again: the response may have been lost.
+    /// Handles a duplicate of a forwarded write. If the write has completed, responds again,
+    /// because the first response may have been lost.
     fn on_repeated(&mut self, origin: Origin) {
         let applied = self.state.applied.get(&origin.process);
         let number = applied.and_then(|applied| applied.outcomes.get(&origin.ticket));
@@ -130,8 +132,8 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
     fn on_write(&mut self, key: K, value: V, origin: Option<Origin>, ticket: Ticket) {
         let number = self.state.copies.write(key.clone(), value.clone());
         if let Some(origin) = origin {
-            // The sender no longer waits for writes below `oldest`: it has their responses, or has
-            // crashed.
+            // Forget the sender's writes with tickets below `origin.oldest`. The sender no longer
+            // waits for them, because it has either received their responses or crashed.
             let its = self.state.applied.entry(origin.process).or_default();
             for past in its.note(origin.ticket, origin.oldest, number) {
                 self.state.waiting.remove(&past);
@@ -161,7 +163,8 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
         }
     }
 
-    /// A backup has all writes up to a number.
+    /// Records that `backup` has all writes up to sequence number `number`, and responds to the
+    /// writes that are now fully replicated.
     fn on_replicated(&mut self, backup: ProcessId, number: u64) {
         if !self.protocol.is_backup(backup) || number > self.state.copies.number {
             return;

@@ -1,4 +1,4 @@
-//! The registers, their log records, and the durable state that replaying the records restores.
+//! The registers, their log records, and the durable state that is rebuilt from the records.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -12,7 +12,7 @@ use crate::replication::{Origin, Repeatable};
 /// A register's last write.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Written<V> {
-    /// The number of the write, among all writes of all registers.
+    /// The write's sequence number. All registers share one sequence.
     pub number: u64,
     /// The value.
     pub value: V,
@@ -25,7 +25,7 @@ pub struct Replicated<K, V> {
     pub key: K,
     /// The write.
     pub written: Written<V>,
-    /// The number of the primary's last write when it sent this one.
+    /// The primary's highest write number at the time it sent this write.
     pub newest: u64,
 }
 
@@ -36,9 +36,10 @@ pub struct Replicated<K, V> {
 pub struct Copies<K, V> {
     /// The number of the last applied write, or 0 if there is none.
     pub number: u64,
-    /// The primary's latest known write number. The copy is consistent once `number` reaches it.
+    /// The highest write number that the primary is known to have assigned. This copy is consistent
+    /// once the `number` field reaches it.
     pub newest: u64,
-    /// The last write of each register that was written.
+    /// The latest write to each register. A register that was never written has no entry.
     pub registers: BTreeMap<K, Written<V>>,
 }
 
@@ -61,7 +62,7 @@ impl<K: Data, V: Data> Copies<K, V> {
         self.registers.insert(write.key, write.written);
     }
 
-    /// The writes after `number` that have not been overwritten, oldest first.
+    /// Returns each register's latest write if its sequence number exceeds `number`, oldest first.
     pub(super) fn since(&self, number: u64) -> Vec<(&K, &Written<V>)> {
         let all = self.registers.iter();
         let mut later: Vec<_> = all.filter(|(_, written)| written.number > number).collect();
@@ -70,7 +71,7 @@ impl<K: Data, V: Data> Copies<K, V> {
     }
 }
 
-/// A log record. All records are forced.
+/// A log record. Every record is forced: later messages and responses wait until it is durable.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<K, V> {
     /// The primary has applied the next write.
@@ -79,12 +80,13 @@ pub enum Record<K, V> {
         key: K,
         /// The value.
         value: V,
-        /// The origin of the write; `None` if the primary's own client has made it.
+        /// The forwarding process and its ticket, or `None` if a client wrote directly to the
+        /// primary.
         origin: Option<Origin>,
     },
     /// A backup has applied a write.
     Replicated(Replicated<K, V>),
-    /// The applied writes that a process may still resend. Written by compaction.
+    /// The tickets of applied writes that a process may still resend. Written by compaction.
     Applied(ProcessId, Repeatable<u64>),
 }
 
@@ -94,7 +96,8 @@ pub enum Record<K, V> {
 pub struct Durable<K, V> {
     /// The registers.
     pub copies: Copies<K, V>,
-    /// The applied writes that each process may still resend. Empty at a backup.
+    /// The tickets of applied writes that each process may still resend. The primary uses them to
+    /// detect duplicates. Empty at a backup.
     pub applied: BTreeMap<ProcessId, Repeatable<u64>>,
 }
 
@@ -117,8 +120,8 @@ impl<K: Data, V: Data> DiskState for Durable<K, V> {
         }
     }
 
-    /// One record per register, so that no record is large. The last applied write comes last,
-    /// because replay takes `copies.number` from it.
+    /// Returns a separate record for each register, to keep the records small. The most recently
+    /// applied write follows the others, because replaying a write sets `copies.number`.
     fn records(&self) -> Vec<Record<K, V>> {
         let mut writes = self.copies.since(0);
         writes.sort_by_key(|(_, written)| written.number == self.copies.number);
