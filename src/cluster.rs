@@ -46,9 +46,9 @@ pub struct Cluster<P: Protocol> {
     processes: Vec<Machine<P>>,
     /// The messages in flight, oldest first.
     pub in_flight: VecDeque<Envelope<P::Message>>,
-    /// The released outputs, oldest first. They accumulate until the caller removes them.
+    /// The outputs of all processes, oldest first. They accumulate until the caller removes them.
     pub outputs: Vec<(ProcessId, P::Output)>,
-    /// Whether records wait for [`Cluster::flush`]. Otherwise they are durable at once.
+    /// If `true`, written records become durable only on [`Cluster::flush`], instead of at once.
     pub disks_are_slow: bool,
     keeps_disks: bool,
     chance: Rng,
@@ -79,7 +79,7 @@ impl<P: Protocol> Outside<P> for Around<'_, P> {
         self.outputs.push((self.me, output));
     }
 
-    // The cluster derives the timers from the state instead.
+    // Timers need no tracking, because `Cluster::timers` derives them from the process's state.
     fn set_timer(&mut self, _: P::Timer) {}
 
     fn cancel_timer(&mut self, _: P::Timer) {}
@@ -91,7 +91,7 @@ impl<P: Protocol> Outside<P> for Around<'_, P> {
     }
 }
 
-/// The relative weight of each kind of event in [`Cluster::happen`]. A weight of 0 disables it.
+/// The relative probability of each kind of event in [`Cluster::happen`]. Zero means never.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Weights {
     /// A random message in flight is delivered.
@@ -130,13 +130,13 @@ impl Default for Weights {
 pub enum Event<P: Protocol> {
     /// The message was delivered, or dropped if its receiver was down.
     Delivered(Envelope<P::Message>),
-    /// This message is lost.
+    /// The message was lost.
     Lost(Envelope<P::Message>),
     /// A copy of the message was added to the network.
     Duplicated(Envelope<P::Message>),
-    /// This timer has expired.
+    /// The process's timer expired.
     Expired(ProcessId, P::Timer),
-    /// The oldest pending record is durable.
+    /// The process's oldest pending record became durable.
     Flushed(ProcessId),
     /// The process crashed.
     Crashed(ProcessId),
@@ -201,7 +201,7 @@ impl<P: Protocol> Cluster<P> {
         &self.processes[process.index()].disk
     }
 
-    /// The timers that are set at a process: none if it is down.
+    /// Returns the running timers of a process. A process that is down has none.
     pub fn timers(&self, process: ProcessId) -> Vec<P::Timer> {
         let state = self.state(process);
         state.map_or_else(Vec::new, |state| self.protocol.timers(state))
@@ -253,7 +253,7 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
-    /// Crashes a process, which loses its state and its pending records.
+    /// Crashes a process. It loses its in-memory state and any records that are not yet durable.
     pub fn crash(&mut self, process: ProcessId) {
         self.processes[process.index()].driver = None;
     }
@@ -362,7 +362,7 @@ impl<P: Protocol> Cluster<P> {
         });
     }
 
-    /// Runs `act` on a process. Then makes all its records durable, unless disks are slow.
+    /// Calls `act` on a process, and then makes its records durable unless `disks_are_slow` is set.
     #[inline(always)]
     fn drive(
         &mut self,

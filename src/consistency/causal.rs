@@ -1,8 +1,9 @@
 //! Causal consistency and PRAM for registers, given the reads-from relation.
 //!
-//! Each model reduces to the absence of *bad patterns*, such as a cycle in an order (Bouajjani,
-//! Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017, section 5). Names such as
-//! CyclicCO are the paper's.
+//! A history satisfies each of these models if it contains no *bad pattern*, such as a cycle in the
+//! causal order (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017,
+//! section 5). Pattern names such as CyclicCO come from that paper. A read's *source* is the write
+//! that it reads from.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -21,7 +22,7 @@ struct Pasts {
     number: Vec<usize>,
 }
 
-/// The number of stored integers that cost one step of the budget.
+/// Storing this many integers costs one step of the search budget.
 const NUMBERS_EACH_STEP: usize = 4;
 
 /// The edges of session order and of the reads-from relation.
@@ -39,7 +40,7 @@ fn causes(registers: &Registers, sources: &Sources) -> Vec<(usize, usize)> {
 }
 
 impl Pasts {
-    /// `None` if the causal order has a cycle (CyclicCO).
+    /// Computes the causal pasts. Returns `None` if the causal order has a cycle (CyclicCO).
     fn new(
         registers: &Registers,
         sources: &Sources,
@@ -74,7 +75,7 @@ impl Pasts {
         Ok(Some(Self { order, of, number }))
     }
 
-    /// Whether `op` is in the causal past of `past_of`, which includes `past_of` itself.
+    /// Whether operation `op` causally precedes or equals operation `past_of`.
     fn has(&self, registers: &Registers, past_of: usize, op: usize) -> bool {
         self.number[op] < self.of[past_of][registers.ops[op].session]
     }
@@ -110,7 +111,7 @@ impl LastWrites {
     }
 }
 
-/// Returns the causal order if the history is causally consistent with these sources.
+/// Returns the causal order, or `None` if the history is not causally consistent given `sources`.
 ///
 /// A read of the initial value must have no write to its register in its past (WriteCOInitRead). No
 /// write to the register may lie between a read and its source (WriteCORead).
@@ -125,7 +126,8 @@ fn causal_order(
     let last = LastWrites::new(registers);
     for read in registers.reads() {
         for write in last.before(registers.ops[read].object, &pasts.of[read]) {
-            // Checking each session's last write suffices, because it has the largest past.
+            // If any write of a session follows the read's source, so do the session's later
+            // writes. It is therefore enough to check the last one in the read's past.
             let is_between = match sources[read] {
                 None => true,
                 Some(source) => write != source && pasts.has(registers, write, source),
@@ -231,8 +233,8 @@ pub(super) fn pram(
     Ok(Some(orders))
 }
 
-/// Finds a total order that extends `edges`, in which each read of `session` returns the latest
-/// write (WriteHBInitRead, CyclicHB).
+/// Finds a total order that extends `edges` and lets each read of `session` return the latest
+/// write. Returns `None` if there is no such order (bad patterns WriteHBInitRead and CyclicHB).
 fn as_seen(
     registers: &Registers,
     sources: &Sources,
@@ -353,7 +355,7 @@ impl Ancestors {
         ancestors
     }
 
-    /// Whether `thing` comes before `of`.
+    /// Whether operation `thing` precedes operation `of` in the partial order.
     pub fn has(&self, of: usize, thing: usize) -> bool {
         self.bits[of * self.words + thing / 64] >> (thing % 64) & 1 == 1
     }

@@ -15,7 +15,8 @@ use super::search::{Budget, Exhausted};
 use super::specification::{Call, Specification};
 use super::verdict::{Explanation, Finding, WrongPart};
 
-/// Which responses an order of an operation's causal past must explain.
+/// The variant of causal consistency to check. An order of an operation's causal past *explains* a
+/// response if executing the operations in that order produces the response.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Explained {
     /// Causal consistency: some order explains the operation's response.
@@ -34,10 +35,9 @@ struct Search<'a, S: Specification> {
     specification: &'a S,
     operations: &'a [&'a Call<S>],
     explained: Explained,
-    /// The object of each operation, numbered from 0.
+    /// For each operation, the index of the object that it accesses.
     objects: Vec<usize>,
     writes: Places,
-    /// The operations that returned.
     returned: Places,
     /// Each operation's predecessors in session order.
     earlier: Vec<Places>,
@@ -128,8 +128,8 @@ impl<'a, S: Specification> Search<'a, S> {
         }
     }
 
-    /// Tries to extend the order of the `taken` operations to all completed operations. Operations
-    /// with an unknown outcome are optional.
+    /// Tries to place all remaining completed operations after the already placed set `taken`, and
+    /// returns whether it succeeded. Operations with an unknown outcome may be left out.
     fn take_all(&mut self, taken: Places, budget: &mut Budget) -> Result<bool, Exhausted> {
         if self.returned & !taken == 0 {
             return Ok(true);
@@ -140,8 +140,8 @@ impl<'a, S: Specification> Search<'a, S> {
                 continue;
             }
             let least = bits(earlier).fold(earlier, |past, other| past | self.pasts[other]);
-            // Only writes are chosen. Another session's read enters the past through a write that
-            // follows it.
+            // Try adding each subset of the placed writes to the causal past. Another session's
+            // read enters the past only as a predecessor of such a write.
             let others = taken & self.writes & !least;
             let mut added: Places = 0;
             loop {
@@ -157,7 +157,7 @@ impl<'a, S: Specification> Search<'a, S> {
                     }
                     self.order.pop();
                 }
-                // The next subset.
+                // Advance `added` to the next subset of `others`.
                 added = added.wrapping_sub(others) & others;
                 if added == 0 {
                     break;
@@ -167,16 +167,16 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(false)
     }
 
-    /// Whether the operation is independent of the last placed one and has a lower index. The
-    /// search also tries the two in index order, so it can skip this order.
+    /// Whether the operation at `place` has a lower index than the last placed operation and does
+    /// not depend on it. The search can skip this order, because it also tries the opposite one.
     fn is_taken_late(&self, place: usize, past: Places) -> bool {
         let last = self.order.last();
         self.explained != Explained::InOneOrder
             && last.is_some_and(|last| place < *last && past >> last & 1 == 0)
     }
 
-    /// Finds an order of `past`, followed by the operation at `place`, that explains the responses
-    /// required by [`Explained`].
+    /// Orders the operations in `past` and appends the operation at `place`, so that the sequence
+    /// produces the responses that [`Explained`] requires. Returns `None` if that is impossible.
     fn explanation(
         &self,
         place: usize,

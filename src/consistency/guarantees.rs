@@ -2,9 +2,10 @@
 //! Petersen, Spreitzer, Theimer, Welch: *Session Guarantees for Weakly Consistent Replicated Data*,
 //! PDIS 1994, section 3).
 //!
-//! Each read is given the smallest set of visible writes that contains its source and satisfies the
-//! guarantee, because a larger set would only add constraints. The arbitration order must then
-//! place the source after all other visible writes to the same register.
+//! A read's *source* is the write that it reads from. The check gives each read the smallest set of
+//! visible writes that contains its source and satisfies the guarantee, because a larger set would
+//! only add constraints. The guarantee needs a total order of the writes, the *arbitration
+//! order*, that places each read's source after all other visible writes to the same register.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -20,13 +21,12 @@ pub enum Guarantee {
     /// A read sees every write that an earlier read of its session saw.
     MonotonicReads,
     /// A read that sees a write also sees the earlier writes of the writer's session, and those are
-    /// ordered before it. On its own, this requires only that a read of a single register returns a
-    /// value that was written, because the read need not see more than its source write and that
-    /// write's predecessors.
+    /// ordered before that write. On its own, this guarantee is weak: a read of a single register
+    /// need only return a value that was written, because it need not see any newer write.
     MonotonicWrites,
     /// A read that sees a write also sees every write that the writer's earlier reads saw, and
-    /// those are ordered before it. On its own, this requires only that no read of a single
-    /// register returns a write that causally depends on that read.
+    /// those are ordered before that write. On its own, this guarantee is weak: it only forbids a
+    /// read of a single register to return a write that causally depends on that read.
     WritesFollowReads,
 }
 
@@ -86,7 +86,7 @@ fn visible(
     budget: &mut Budget,
 ) -> Result<Option<Vec<Vec<usize>>>, Exhausted> {
     let mut visible = vec![Vec::new(); registers.ops.len()];
-    // For each operation, the last read whose traversal visited it.
+    // For each operation, the last read that visited it, so that no read visits an operation twice.
     let mut looked_at_for = vec![None; registers.ops.len()];
     let is_write = |op: &usize| registers.ops[*op].is_write;
     for read in registers.reads() {
@@ -96,7 +96,7 @@ fn visible(
             Guarantee::MonotonicReads => {
                 set.extend(registers.earlier(read).filter_map(|op| sources[op]));
             }
-            // Add the transitive dependencies of the source.
+            // The read also sees every write that its source depends on, directly or indirectly.
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => {
                 let mut place = 0;
                 while let Some(write) = set.get(place).copied() {
@@ -149,8 +149,8 @@ fn always_ordered(
                 edges.extend(earlier.map(|earlier| (earlier, write)));
             }
         }
-        // Sources suffice, because the same rule orders a read's other visible writes before its
-        // source.
+        // Order each write after the sources of its session's earlier reads. The other writes that
+        // those reads saw need no edge, because this rule already orders them before the sources.
         Guarantee::WritesFollowReads => {
             for write in writes {
                 for read in registers.earlier(write) {

@@ -9,7 +9,7 @@ use thiserror::Error;
 /// was invoked. Two operations overlap if neither precedes the other.
 pub type Moment = u64;
 
-/// A sequential client: its next operation is invoked after the last one has returned.
+/// The id of a sequential client, which has at most one pending operation at a time.
 pub type Session = u32;
 
 /// The id of an object, such as a register, a key of a map, or a queue.
@@ -28,8 +28,8 @@ pub struct Operation<Q, A> {
     pub returned: Option<Moment>,
     /// The request.
     pub request: Q,
-    /// The response; `None` if the outcome is unknown: the operation may have taken effect at any
-    /// moment after its invocation, or never.
+    /// The response, or `None` if the outcome is unknown. An operation with an unknown outcome may
+    /// have taken effect at any time after its invocation, or never.
     pub response: Option<A>,
 }
 
@@ -46,8 +46,8 @@ impl<Q, A> Operation<Q, A> {
 /// Time is logical, and advances only when an invocation follows a response. A history therefore
 /// uses the fewest timestamps that represent its precedence order (Fishburn: *Interval Orders and
 /// Interval Graphs*, 1985, section 2). Histories with the same operations and the same precedence
-/// order are equal, so a model can keep a history in its state. The exception is [`History::fail`],
-/// which removes an operation without turning back the time.
+/// order compare equal, so a model checker treats them as one state. This may not hold after
+/// [`History::fail`], which removes an operation but does not turn back the clock.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct History<Q, A> {
     operations: Vec<Operation<Q, A>>,
@@ -60,7 +60,7 @@ pub struct History<Q, A> {
 /// An event that would make the history ill-formed.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Error)]
 pub enum HistoryError {
-    /// The session has invoked an operation that has not returned.
+    /// The session's previous operation has not returned yet.
     #[error("session {0} already has a pending operation")]
     IsPending(Session),
     /// The session has no pending operation.
@@ -80,7 +80,7 @@ impl<Q, A> Default for History<Q, A> {
 }
 
 impl<Q, A> History<Q, A> {
-    /// A history without operations.
+    /// Creates an empty history.
     pub fn new() -> Self {
         Self::default()
     }
@@ -90,12 +90,12 @@ impl<Q, A> History<Q, A> {
         &self.operations
     }
 
-    /// Whether the session has an operation that has not returned.
+    /// Whether the session is still waiting for an operation to return.
     pub fn is_pending(&self, session: Session) -> bool {
         self.pending.contains_key(&session)
     }
 
-    /// The session invokes an operation.
+    /// Records that `session` invoked an operation on `object`.
     ///
     /// # Errors
     ///
@@ -139,7 +139,7 @@ impl<Q, A> History<Q, A> {
         Ok(())
     }
 
-    /// The session's pending operation returns.
+    /// Records the response to the session's pending operation.
     ///
     /// # Errors
     ///

@@ -21,7 +21,8 @@ pub struct Inapplicable(pub Consistency);
 /// Whether a history satisfies a model, or `None` if the budget runs out. This is cheaper than
 /// [`judge`], because it does not minimise violations.
 ///
-/// The budget applies to each object if the model is local, and otherwise to the whole history.
+/// If the model is local (checked per object), each object gets the full `budget`. Otherwise the
+/// budget covers the whole history.
 ///
 /// # Errors
 ///
@@ -60,9 +61,9 @@ fn parts<Q, A>(
 
 /// Checks a history against a model, and returns verdicts with evidence.
 ///
-/// If the model is local, each object has its own verdict and its own `budget`. Otherwise there is
-/// one verdict, under the key `None`. Minimising a violation may take twice the budget in addition.
-/// An empty history has no verdicts.
+/// If the model is local (checked per object), each object has its own verdict and gets the full
+/// `budget`. Otherwise there is one verdict, under the key `None`. Minimising a violation may cost
+/// up to twice `budget` on top of the check itself. An empty history has no verdicts.
 ///
 /// # Errors
 ///

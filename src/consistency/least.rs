@@ -13,14 +13,14 @@ use super::specification::{Call, Specification};
 pub enum Least<T> {
     /// The smallest Δ or k for which the model holds.
     Is(T),
-    /// The model holds for no Δ or k, for example because a read returned an unwritten value.
+    /// No Δ or k is large enough, for example because a read returned a value that nobody wrote.
     None,
     /// One of the checks ran out of budget.
     Undecided,
 }
 
-/// The least Δ, in the unit of the history's moments, for which a history is
-/// [`Consistency::DeltaAtomic`]. The budget is for each object and each Δ that is tried.
+/// Finds the smallest Δ for which a history is [`Consistency::DeltaAtomic`], in the unit of the
+/// history's timestamps. Each check of one object with one Δ gets the full `budget`.
 ///
 /// # Errors
 ///
@@ -38,8 +38,8 @@ pub fn least_delta<S: Specification>(
     })
 }
 
-/// The least k for which a history is [`Consistency::KAtomic`]. The budget is for each object and
-/// each k that is tried.
+/// Finds the smallest k for which a history is [`Consistency::KAtomic`]. Each check of one object
+/// with one k gets the full `budget`.
 ///
 /// # Errors
 ///
@@ -49,7 +49,7 @@ pub fn least_k<S: Specification>(
     operations: &[Call<S>],
     budget: Budget,
 ) -> Result<Least<u64>, Inapplicable> {
-    // This k covers every write and the initial value, so no read can be too stale.
+    // A larger k cannot help: this one lets a read return any earlier write or the initial value.
     let most = u32::try_from(operations.len() + 1).unwrap_or(u32::MAX);
     least(1, most.into(), |k| {
         let k = u32::try_from(k).ok().and_then(NonZeroU32::new);
@@ -64,7 +64,7 @@ fn least(
     to: u64,
     holds: impl Fn(u64) -> Result<Option<bool>, Inapplicable>,
 ) -> Result<Least<u64>, Inapplicable> {
-    // Exponential search, because large bounds can be much harder to decide and are rarely needed.
+    // Search upwards in doubling steps, because a large Δ or k is rare and can be slow to check.
     let (mut low, mut step) = (from, 1);
     let mut high = loop {
         let tried = from.saturating_add(step - 1).min(to);

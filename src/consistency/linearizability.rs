@@ -5,8 +5,9 @@
 //! Linearizability is local (their theorem 1): a history is linearizable if and only if each
 //! object's subhistory is. Objects are therefore checked separately.
 //!
-//! Registers with unique values (`zones`) and grow-only sets (`sets`) need no search. The search
-//! omits a register's writes that have an unknown outcome and that no operation can have observed.
+//! The modules `zones` and `sets` check registers with unique values and grow-only sets directly.
+//! All other histories need a backtracking search. For a register, the search skips a write if its
+//! outcome is unknown and no operation can have observed it.
 
 use alloc::vec::Vec;
 
@@ -59,7 +60,7 @@ pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>])
     if specification.as_register().is_none() {
         return all();
     }
-    // When each value was last read or expected, and when a swap last failed.
+    // When each value was last read or expected by a swap, and when a swap last failed.
     let mut last_seen: HashMap<&S::Value, Moment> = HashMap::new();
     let mut last_failed: Option<Moment> = None;
     for call in operations {
@@ -76,7 +77,7 @@ pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>])
             }
             Some(Access::FailedSwap { .. }) => last_failed = last_failed.max(Some(returned)),
             Some(Access::Write(_) | Access::Unread) => {}
-            // This operation may have observed any value.
+            // Any other kind of operation may have observed any write, so omit nothing.
             None => return all(),
         }
     }

@@ -13,7 +13,7 @@ use super::guarantees::{Arbitration, Guarantee};
 use super::history::Moment;
 use super::regular::Agreement;
 
-/// A consistency model: a set of histories.
+/// A consistency model, which defines the histories that count as correct.
 ///
 /// In these definitions, a *write* is an operation that changes the object, and a *read* is one
 /// that does not. An operation with an unknown outcome takes effect at some point or never.
@@ -36,9 +36,9 @@ pub enum Consistency {
     /// (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017,
     /// section 3.)
     Causal,
-    /// Causal convergence (CCv). The history is causal, and all sessions agree on one total order
-    /// of the writes. Each response is explained by the operation's causal past in that order.
-    /// (Bouajjani et al. 2017; Burckhardt: *Principles of Eventual Consistency*, 2014.)
+    /// Causal convergence (CCv). The history is causally consistent, and all sessions agree on one
+    /// total order of the writes. Executing an operation's causal past in that order explains its
+    /// response. (Bouajjani et al. 2017; Burckhardt: *Principles of Eventual Consistency*, 2014.)
     CausalConvergence,
     /// Causal memory (CM). The history is causal, and for each session a single order of its causal
     /// past explains all its responses. (Bouajjani et al. 2017; Ahamad, Neiger, Burns, Kohli,
@@ -54,8 +54,8 @@ pub enum Consistency {
     /// Weakly Consistent Replicated Data*, PDIS 1994.)
     Guarantee(Guarantee, Arbitration),
     /// A single total order of all writes respects session order, and each read sees the state
-    /// after some prefix of it. The model constrains only reads of several objects at once. (Terry:
-    /// *Replicated Data Consistency Explained Through Baseball*, CACM 56(12), 2013.)
+    /// after some prefix of it. The model is mainly useful for reads of several registers at once.
+    /// (Terry: *Replicated Data Consistency Explained Through Baseball*, CACM 56(12), 2013.)
     ConsistentPrefix,
     /// A read returns the value of the latest preceding write or of a concurrent write. A history
     /// of several registers is regular if each register is. (Lamport: *On Interprocess
@@ -77,9 +77,9 @@ pub enum Consistency {
 }
 
 impl Consistency {
-    /// All models except the two families, [`Consistency::DeltaAtomic`] and
-    /// [`Consistency::KAtomic`]. Monotonic writes and writes-follow-reads appear only once, because
-    /// a shared arbitration order makes them no stronger than one order per session.
+    /// All models except [`Consistency::DeltaAtomic`] and [`Consistency::KAtomic`], which take a
+    /// number. Monotonic writes and writes-follow-reads are listed only with per-session
+    /// arbitration, because a shared arbitration order does not make them stronger.
     pub const ALL: [Self; 17] = [
         Linearizable,
         Sequential,
@@ -138,9 +138,9 @@ impl Consistency {
         }
     }
 
-    /// The models directly below this one in the lattice, ignoring Δ-atomicity and k-atomicity. The
-    /// position of [`Consistency::ConsistentPrefix`] assumes objects whose reads see several
-    /// registers.
+    /// The next weaker models: those directly below this one in the lattice of models, which omits
+    /// Δ-atomicity and k-atomicity. [`Consistency::ConsistentPrefix`] is ranked on the assumption
+    /// that one read can cover several registers.
     pub fn weaker(self) -> Vec<Self> {
         use Arbitration::{OfAll, OfEach};
         use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
@@ -172,7 +172,7 @@ impl Consistency {
             }
             Safe(Agreement::OnWrites) => vec![Safe(Agreement::None)],
             Safe(Agreement::None) => Vec::new(),
-            // Each family is an infinite chain of ever weaker models, so the lattice omits it.
+            // The lattice omits these, because there is a different model for every Δ and k.
             DeltaAtomic(_) | KAtomic(_) => Vec::new(),
         }
     }
@@ -186,7 +186,7 @@ impl Consistency {
                 .any(|weaker| weaker.implies(other))
     }
 
-    /// Whether a history satisfies the model if each object's operations do.
+    /// Whether the model is *local*: a history satisfies it whenever each object's subhistory does.
     pub fn is_local(self) -> bool {
         match self {
             Linearizable | Regular(_) | Safe(_) | DeltaAtomic(_) | KAtomic(_) => true,

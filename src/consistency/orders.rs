@@ -1,5 +1,5 @@
 //! Sequential consistency, PRAM and consistent prefix. Each requires a legal interleaving of
-//! *chains*, which are sequences of operations such as sessions.
+//! *chains*. A chain is a sequence of operations, typically those of one session.
 //!
 //! The search backtracks like the linearizability search, but its candidates are the first unplaced
 //! operation of each chain. It memoises the position in each chain together with the state of each
@@ -26,11 +26,11 @@ use super::verdict::{Explanation, Finding, WrongPart};
 /// An operation of a chain.
 #[derive(Clone, Debug)]
 struct Link {
-    /// The operation's index in the searched list.
+    /// The operation's index in `Search::operations`.
     place: usize,
     /// Pairs (chain, n): this operation must follow the first n operations of that chain.
     after: Vec<(usize, usize)>,
-    /// Whether the response must be explained. PRAM ignores the responses of other sessions.
+    /// Whether to check the recorded response. PRAM ignores the responses of other sessions.
     is_explained: bool,
 }
 
@@ -47,14 +47,14 @@ struct Chain {
 struct Asked<'a> {
     /// Selects the operations to include.
     is_there: &'a dyn Fn(usize) -> bool,
-    /// Selects the operations whose responses must be explained.
+    /// Selects the operations whose recorded responses the order must reproduce.
     is_explained: &'a dyn Fn(usize) -> bool,
-    /// Whether operations whose outcome is unknown have to be in the order.
+    /// Whether the order must include the selected operations that have an unknown outcome.
     unknown_are_required: bool,
 }
 
 impl Asked<'_> {
-    /// All responses must be explained. Operations with an unknown outcome are optional.
+    /// Checks every response. Operations with an unknown outcome may be left out of the order.
     const ALL: Self = Self {
         is_there: &|_| true,
         is_explained: &|_| true,
@@ -103,7 +103,7 @@ fn is_read<S: Specification>(specification: &S, call: &Call<S>) -> bool {
     specification.is_read(&call.request, call.response.as_ref())
 }
 
-/// Sequential consistency: one order of all operations.
+/// Checks sequential consistency, which requires a single legal order of all operations.
 pub(super) fn sequential<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -142,7 +142,8 @@ pub(super) fn sequential<S: Specification>(
     }
 }
 
-/// Adds the constraints of a partial order, which extends the order of the chains.
+/// Makes each operation wait for its predecessors in the partial order `before`, which must include
+/// the order within each chain.
 fn follow(chains: &mut [Chain], before: &Ancestors) {
     for chain in 0..chains.len() {
         for link in 0..chains[chain].links.len() {
@@ -159,8 +160,8 @@ fn follow(chains: &mut [Chain], before: &Ancestors) {
     }
 }
 
-/// An order of the operations of all objects that extends real time, if each object is
-/// linearizable.
+/// Linearizes each object and merges the results into one order that respects real time. Returns
+/// `None` if some object is not linearizable.
 fn linearization<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -295,9 +296,9 @@ struct Search<'a, S: Specification> {
     chains: Vec<Chain>,
     /// The number of placed operations in each chain.
     done: Vec<usize>,
-    /// The object of each operation, numbered from 0.
+    /// For each operation, the index of the object that it accesses.
     objects: Vec<usize>,
-    /// The state of each object, by its number in `states`.
+    /// The current state of each object, as an index into `states`.
     at: Vec<u32>,
     states: Vec<S::State>,
     ids: HashMap<S::State, u32>,
@@ -380,7 +381,6 @@ impl<'a, S: Specification> Search<'a, S> {
         self.specification.step(state, &call.request, response)
     }
 
-    /// The object of a chain's next operation.
     fn object_of(&self, chain: usize) -> usize {
         self.objects[self.chains[chain].links[self.done[chain]].place]
     }
@@ -438,11 +438,11 @@ impl<'a, S: Specification> Search<'a, S> {
         id
     }
 
-    /// The XOR difference in the fingerprint if the chain's next operation leads to `state`.
+    /// The value to XOR into the fingerprint when the chain's next operation leads to `state`.
     fn difference(&self, chain: usize, state: u32) -> u128 {
         let place = self.chains[chain].links[self.done[chain]].place;
         let object = self.objects[place];
-        // The offset keeps the marks of states distinct from the marks of operations.
+        // Offset by the number of operations, so that no state gets the same hash as an operation.
         let of_state =
             |state: u32| mark(self.operations.len() + self.at.len() * state as usize + object);
         mark(place) ^ of_state(self.at[object]) ^ of_state(state)

@@ -1,12 +1,13 @@
-//! Reduces a history that violates a model to a small violation.
+//! Shrinks a history that violates a consistency model to a small counterexample.
 //!
-//! A subhistory may violate the model only because it lacks the write that a read saw, so it is not
-//! enough to check the subhistory. Its violation must imply that of the whole history. Two stages
-//! ensure that:
+//! Removing operations can create a spurious violation, for example by removing the write that a
+//! read saw. A smaller history is therefore accepted only if its violation implies that the whole
+//! history violates the model too. Both stages preserve this implication:
 //!
 //! 1. [`projection`] applies transformations under which every correct history stays correct.
-//! 2. If values repeat, many writes remain. [`optional`] omits them for linearizability of any
-//!    object, and [`sources`] for the other models of registers.
+//! 2. Further operations are removed, because stage 1 leaves many writes if values repeat.
+//!    [`optional`] does this for linearizability and Δ-atomicity, on any object. [`sources`] does
+//!    it for the other models, on registers only.
 
 mod optional;
 mod projection;
@@ -26,13 +27,13 @@ use super::specification::{Call, Specification};
 use super::staleness::with_earlier_reads;
 use super::verdict::{Finding, Violation, WrongPart};
 
-/// One check may use `1 / ATTEMPTS` of the remaining budget, so a hard check does not end a stage.
+/// Each check may use `1 / ATTEMPTS` of the remaining budget, so that no single check exhausts it.
 const ATTEMPTS: u64 = 4;
 
-/// Checks a history. The result is `None` if it is correct, or too hard to decide.
+/// Returns the violating part of a history, or `None` if the history is correct or undecided.
 type IsWrong<'a, S> = dyn FnMut(&[Call<S>]) -> Result<Option<WrongPart>, Exhausted> + 'a;
 
-/// Each stage has its own budget, and keeps its progress if the budget runs out.
+/// Runs both stages. Each gets the full `budget`, and keeps its progress if the budget runs out.
 pub(super) fn minimise<S: Specification>(
     consistency: Consistency,
     specification: &S,
@@ -51,12 +52,14 @@ pub(super) fn minimise<S: Specification>(
             })
         }
     };
-    // These models do not require another session's swap to succeed, so it has no single source.
+    // Under these models, a swap may succeed in one session's view and fail in another's. It may
+    // thus observe several writes, so writes cannot be removed safely.
     let has_loose_swaps = matches!(
         consistency,
         Pram | Causal | CausalConvergence | CausalMemory
     ) && Registers::new(specification, operations).is_none();
-    // A safe register's read is unconstrained if it overlaps a write of any value.
+    // A safe register may return anything during a write, so removing any write that overlaps a
+    // read could create a spurious violation.
     let is_safe = matches!(consistency, Safe(_));
     let allowed = Allowed {
         values: !has_loose_swaps && !is_safe,
@@ -85,11 +88,11 @@ pub(super) fn minimise<S: Specification>(
     Violation { operations }
 }
 
-/// Whether the marked operations violate the model, whichever others are added.
+/// Tests whether the operations marked `true` violate the model, whichever others are added back.
 type Suffices<'a> = dyn FnMut(&[bool]) -> Result<bool, Exhausted> + 'a;
 
-/// Unmarks as many of the `candidates` as possible, and prefers to keep late ones. The marked
-/// operations must suffice at first, and they do after each step.
+/// Sets `kept[i]` to `false` for as many indices in `candidates` as possible, trying early ones
+/// first. `suffices(kept)` must hold on entry, and still holds on return, even after an error.
 fn omit(
     kept: &mut [bool],
     mut candidates: Vec<usize>,
@@ -103,7 +106,7 @@ fn omit(
         }
         result
     };
-    // A violation is usually near the end, so try short suffixes first.
+    // A violation is usually near the end, so first try to keep only the last few candidates.
     let mut suffix = 0;
     while suffix < candidates.len() {
         let start = candidates.len() - suffix;

@@ -1,12 +1,12 @@
-//! Omits operations from a violation of linearizability, for any object.
+//! Shrinks a linearizability violation by omitting operations. This works for any kind of object.
 //!
-//! An omitted operation stays in the search as an *optional* one: it takes effect within its
-//! interval, or not at all. If the search still finds no linearization, no selection of the omitted
-//! operations can repair the kept ones. The search follows all selections at once, because its
-//! state is the set of states in which the object may be.
+//! An omitted operation stays in the search as an *optional* one: it takes effect between its
+//! invocation and its response, or not at all. If the search still finds no linearization, the kept
+//! operations violate linearizability whichever omitted ones are added back. The search covers all
+//! these subsets at once by tracking the set of possible object states.
 //!
-//! The operations that remain can be hard to read: a stale read lacks the write of its value. So
-//! some *context* is added again, which cannot repair the violation either.
+//! The result can be hard to understand: it may show a stale read without the write that it read
+//! from. A few omitted operations are therefore added back as *context*.
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -23,43 +23,45 @@ use super::super::specification::{Access, AsRegister, Call, Specification, acces
 use super::super::verdict::Finding;
 use super::{ATTEMPTS, omit};
 
-/// The number of a state of the object.
+/// An index into the table of object states seen so far.
 type StateId = u32;
 
 const INITIAL: StateId = 0;
 
-/// Stands for every state. It replaces a set that is too large, which can only hide a violation.
+/// A wildcard for all states, which replaces a set of states that grows too large. This
+/// approximation may hide a violation, but never creates one.
 const ANY: StateId = StateId::MAX;
 
 /// The size of the largest set of states that the search tracks.
 const STATES_MAX: usize = 1 << 10;
 
-/// The largest number of runs among which a context is chosen.
+/// `add_cheapest_run` prunes its candidate runs when it has more than this many.
 const RUNS_MAX: usize = 1 << 8;
 
-/// The limit on the total [size](Specification::size) of the states that one search numbers.
+/// The limit on the total [size](Specification::size) of the states that one search stores.
 const SIZE_MAX: usize = 1 << 17;
 
-/// A pass takes at most this many steps for each operation, so that a short violation is quick.
+/// Caps each pass at this many steps per operation, so that a short history is minimised quickly.
 const STEPS_EACH: u64 = 1 << 12;
 
-/// Marks the operations that the violation needs, and their context.
+/// Returns whether to keep each operation, either as part of the violation or as context.
 pub(super) fn needed<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
     budget: Budget,
 ) -> Vec<bool> {
-    // The two passes and the context have equal shares.
+    // Split the budget equally among the two passes below and the search for context.
     let share = Budget::new((budget.steps / 3).min(STEPS_EACH * operations.len() as u64));
     let searched = linearizability::seen(specification, &Vec::from_iter(operations));
-    // The search exploits equal requests, so equal operations share the index of the first.
+    // Give identical operations the same index, so that the search can treat them as symmetric.
     let mut firsts = HashMap::new();
     let indices = operations.iter().enumerate();
     let indices = indices.map(|(at, it)| *firsts.entry((&it.request, &it.response)).or_insert(at));
     let indices: Vec<usize> = indices.collect();
     let suffices = |kept: &[bool], initial, budget: &mut Budget| {
         budget.spend_all(operations.len() / 8 + 1)?;
-        // From any state, the operations that precede all kept ones make no difference.
+        // If the search starts from `ANY`, skip the operations that precede all kept ones. They are
+        // optional, so they cannot narrow the set of possible states.
         let starts = (0..kept.len()).filter(|at| kept[*at] && initial == ANY);
         let start = starts.map(|at| operations[at].invoked).min().unwrap_or(0);
         let is_late = |at: &&usize| operations[**at].returned.is_none_or(|it| it >= start);
@@ -79,9 +81,10 @@ pub(super) fn needed<S: Specification>(
             budget,
         ))
     };
-    // An operation with an unknown outcome is optional anyway.
+    // Keep only completed operations, because those with an unknown outcome are already optional.
     let mut kept = Vec::from_iter(operations.iter().map(|call| call.returned.is_some()));
-    // A write makes a register's past irrelevant, so a first pass need not search all of it.
+    // A write erases a register's earlier state, so registers get a quick first pass that starts
+    // from `ANY` and skips the beginning of the history.
     let quick = specification.as_register().map(|_| ANY);
     for initial in quick.into_iter().chain([INITIAL]) {
         let (candidates, mut budget) = ((0..kept.len()).filter(|at| kept[*at]).collect(), share);
@@ -94,8 +97,8 @@ pub(super) fn needed<S: Specification>(
         .unwrap_or_else(|| with_all_candidates(specification, operations, kept))
 }
 
-/// Adds operations so that the violation is legal up to its last response, and shows a state in
-/// which that response would have been legal.
+/// Adds context to `kept`, so that the kept operations are legal until the last response. The
+/// context also shows how to reach a state in which that response would have been legal.
 fn with_context<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -114,7 +117,8 @@ fn with_context<S: Specification>(
     before.push(operations[last].clone());
 
     kept[last] = false;
-    // The run to the last response may itself need context.
+    // Make the kept operations legal, and add those that would justify the last response. The
+    // additions may need context of their own, so repeat the first step.
     for goal in [None, Some(operations.len()), None] {
         let table = Table::new(specification, &before);
         add_cheapest_run(&table, order, &mut kept, goal, &mut budget)?;
@@ -123,8 +127,8 @@ fn with_context<S: Specification>(
     Some(kept)
 }
 
-/// The fallback context, used if no run to the last response is found. It keeps every operation
-/// except repetitions of idempotent ones, so that the reader can see what else happened.
+/// The fallback if `with_context` fails. It keeps every operation except repetitions of idempotent
+/// ones, so that the user can see what else happened.
 fn with_all_candidates<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -142,9 +146,10 @@ fn with_all_candidates<S: Specification>(
     kept
 }
 
-/// Marks a legal subsequence of `order` that has few unmarked operations, and prefers late
-/// ones. With a `goal`, it ends in a state in which that operation is legal. Without one, it has
-/// every marked operation. Returns `None` if no subsequence is found.
+/// Finds a *run*, a legal subsequence of `order`, and adds its operations to `kept`. It prefers
+/// runs that add few operations, and breaks ties in favour of later operations. If `goal` is the
+/// index of an operation, that operation must be legal after the run. Otherwise the run must
+/// contain every kept operation. Returns `None` if no run is found.
 fn add_cheapest_run(
     transitions: &dyn Transitions,
     order: &[usize],
@@ -152,12 +157,12 @@ fn add_cheapest_run(
     goal: Option<usize>,
     budget: &mut Budget,
 ) -> Option<()> {
-    // For each state, the cost of the cheapest run to it, and that run's last link. A link has an
-    // operation and the previous link.
+    // `runs` maps each state to the cost and the last link of the cheapest run that reaches it.
+    // Runs are linked lists: each entry of `links` is (operation, index of the previous link).
     let mut runs: BTreeMap<StateId, (usize, Option<usize>)> = [(INITIAL, (0, None))].into();
     let mut links: Vec<(usize, Option<usize>)> = Vec::new();
     let is_goal = |state| goal.is_some_and(|goal| transitions.after(state, goal).is_some());
-    // The state after all operations so far.
+    // The state reached by executing `order` up to this point without skipping anything.
     let mut actual = Some(INITIAL);
     for &operation in order {
         if runs.len() > RUNS_MAX {
@@ -189,9 +194,9 @@ fn add_cheapest_run(
     Some(())
 }
 
-/// An object and its operations without their types, so that the searches are compiled once.
+/// An object's transition function, type-erased so that the searches are compiled only once.
 trait Transitions {
-    /// The state after the operation with this index, if that is legal.
+    /// The state after applying the operation at index `operation`, or `None` if it is illegal.
     fn after(&self, state: StateId, operation: usize) -> Option<StateId>;
 }
 
@@ -221,7 +226,7 @@ impl<'a, S: Specification> Table<'a, S> {
         }
     }
 
-    /// The state of a register after an operation that determines it, whatever it was before.
+    /// The register's state after `call`, or `None` if it cannot be inferred from `call` alone.
     fn determined_by(&self, call: &Call<S>) -> Option<S::State> {
         let specification = self.specification;
         let value = match access(specification, call)? {
@@ -260,12 +265,12 @@ impl<S: Specification> Transitions for Table<'_, S> {
     }
 }
 
-/// The object with optional operations.
+/// A specification of the object in which operations may be optional.
 struct Relaxed<'a> {
     transitions: &'a dyn Transitions,
     initial: StateId,
-    /// The number of transitions that may still be computed. `None` once they have run out, after
-    /// which every step fails and the result of the search means nothing.
+    /// How many more transitions may be computed, or `None` once the limit is exceeded. From then
+    /// on every step fails, so the result of the search must be discarded.
     work: Cell<Option<u64>>,
 }
 
@@ -291,7 +296,7 @@ fn is_violated(
 }
 
 impl Specification for Relaxed<'_> {
-    /// The states in which the object may be, sorted.
+    /// The possible states of the object, sorted by id.
     type State = Vec<StateId>;
     /// The index of an operation, and whether it must take effect.
     type Request = (usize, bool);
@@ -326,7 +331,7 @@ impl Specification for Relaxed<'_> {
         (!next.is_empty() && !is_useless).then_some(next)
     }
 
-    /// Even a read changes this state, because it narrows the set of possible states.
+    /// No operation counts as a read, because even a read can narrow the set of possible states.
     fn is_read(&self, _: &(usize, bool), _: Option<&()>) -> bool {
         false
     }

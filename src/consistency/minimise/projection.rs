@@ -1,6 +1,8 @@
-//! Transformations under which every correct history stays correct: omitting the end of the
-//! history, reads, all operations on one value of a register, independent parts of an object, and
-//! the first rounds of a mutex.
+//! Shrinks a violation by transformations under which every correct history stays correct.
+//!
+//! Each transformation removes one of the following: a suffix of the history, some reads, all
+//! operations on one register value, independent parts of an object (such as keys or elements), or
+//! the first acquire-release rounds of a mutex.
 
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -12,7 +14,7 @@ use super::super::specification::{Access, Call, Specification, access};
 use super::super::verdict::WrongPart;
 use super::IsWrong;
 
-/// The transformations that a model allows, besides omitting the end and reads.
+/// Which transformations are sound for a model. Removing a suffix or reads is always sound.
 #[derive(Clone, Copy)]
 pub(super) struct Allowed {
     pub values: bool,
@@ -28,7 +30,8 @@ pub(super) struct Projection<'a, 'b, S: Specification> {
     pub is_wrong: &'a mut IsWrong<'b, S>,
 }
 
-/// A history without some numbered items, or `None` if it has no item with those numbers.
+/// Removes a range of items, such as the third to fifth read, from a history. Returns `None` if it
+/// cannot, for example because the range starts after the last item.
 type Without<S> = fn(&S, &[Call<S>], Range<usize>) -> Option<Vec<Call<S>>>;
 
 impl<S: Specification> Projection<'_, '_, S> {
@@ -60,7 +63,7 @@ impl<S: Specification> Projection<'_, '_, S> {
         }
     }
 
-    /// Omits many items at once, then fewer.
+    /// Removes ranges of items as long as the violation persists, halving the range size each pass.
     fn omit_ranges(&mut self, without: Without<S>) -> Result<(), Exhausted> {
         let mut size = self.operations.len().div_ceil(2);
         while size > 0 {
@@ -77,8 +80,8 @@ impl<S: Specification> Projection<'_, '_, S> {
         Ok(())
     }
 
-    /// Keeps only this part, if it is a violation by itself. It may not be, because a swap that
-    /// failed after the cut has an unknown outcome in it, and may succeed.
+    /// Reduces the history to `part` if that alone is a violation. The check is needed because
+    /// truncating a history can drop a failed swap's response, which allows the swap to succeed.
     fn cut_to(&mut self, part: &WrongPart) -> Result<(), Exhausted> {
         let smaller = part_of(self.specification, &self.operations, part);
         if (self.is_wrong)(&smaller)?.is_some() {
@@ -87,7 +90,7 @@ impl<S: Specification> Projection<'_, '_, S> {
         Ok(())
     }
 
-    /// Adopts these operations if they are a violation, and returns whether they are.
+    /// Replaces the history with `smaller` if that is still a violation. Returns whether it did.
     fn try_smaller(&mut self, smaller: Vec<Call<S>>) -> Result<bool, Exhausted> {
         let Some(part) = (self.is_wrong)(&smaller)? else {
             return Ok(false);
@@ -169,8 +172,8 @@ fn values<S: Specification>(specification: &S, operations: &[Call<S>]) -> Vec<S:
         .collect()
 }
 
-/// A register's history without the operations on one value. A swap from that value becomes a
-/// write. The result is `None` if a swap failed, because it may have found the value.
+/// Removes the operations that read or write `value`. A swap that expects `value` becomes a plain
+/// write. Returns `None` if any swap failed, because `value` may have caused that failure.
 fn without_value<S: Specification>(
     specification: &S,
     operations: &[Call<S>],

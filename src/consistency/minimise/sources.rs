@@ -1,9 +1,9 @@
-//! Omits writes from a violation of any model of registers.
+//! Shrinks a violation on registers by omitting writes. This works for any consistency model.
 //!
 //! A correct history stays correct without the writes that no operation observed, and an operation
-//! observes at most one write, its *source*. So if the whole history were correct, the kept
-//! operations would be correct together with one omitted source for each. This module checks every
-//! such choice of sources.
+//! observes at most one write, its *source*. So if the whole history were correct, adding back at
+//! most one source per kept operation would give a correct history. This module omits writes only
+//! if every such choice of sources still violates the model.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -12,14 +12,15 @@ use super::super::search::Exhausted;
 use super::super::specification::{Access, Call, Specification, access};
 use super::{IsWrong, omit};
 
-/// Writes are not omitted together if that would need more checks than this.
+/// The maximum number of source combinations to check in one attempt to omit writes.
 const CHOICES_MAX: usize = 1 << 16;
 
-/// The limit on the number of writes times the number of operations that may observe them.
+/// This stage is skipped if the history has more than this many (write, other operation) pairs.
 const PAIRS_MAX: usize = 1 << 22;
 
-/// Marks the operations that the violation needs, and a source for each of them that has one. With
-/// `keeps_overlapping`, it also marks every write that overlaps a read.
+/// Returns whether to keep each operation. It keeps those that the violation needs, and a write
+/// that each may have observed. If `keeps_overlapping` is set, it also keeps writes that overlap a
+/// read.
 pub(super) fn needed<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -77,7 +78,8 @@ pub(super) fn needed<S: Specification>(
     kept
 }
 
-/// `sources` has the writes that each observer may have observed.
+/// Whether the kept operations violate the model for every choice of sources to add back. For each
+/// read or swap, `sources` lists the writes that it may have observed.
 fn is_wrong_with_any_sources(
     kept: &[bool],
     sources: &[Vec<usize>],
@@ -86,7 +88,7 @@ fn is_wrong_with_any_sources(
     let omitted =
         |writes: &Vec<usize>| Vec::from_iter(writes.iter().copied().filter(|at| !kept[*at]));
     let sources: Vec<Vec<usize>> = sources.iter().map(omitted).collect();
-    // An observer may also choose none of them.
+    // The `+ 1` counts the choice of adding back no write for an operation.
     let choices = (sources.iter()).fold(1, |product: usize, writes| {
         product.saturating_mul(writes.len() + 1)
     });

@@ -7,14 +7,14 @@ use super::super::specification::{AsRegister, Specification};
 /// A signed 64-bit counter.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Counter {
-    /// The number before the first operation.
+    /// The counter's initial value.
     pub initial: i64,
 }
 
 /// Requests of a [`Counter`].
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum CounterRequest {
-    /// Returns the number.
+    /// Returns the counter's value.
     Read,
     /// Adds a number, which may be negative.
     Add(i64),

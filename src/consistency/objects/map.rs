@@ -1,4 +1,4 @@
-//! A map: each key is an object of its own.
+//! A key-value map, in which each key is checked as a separate object.
 
 use alloc::string::String;
 
@@ -31,9 +31,9 @@ pub enum MapRequest {
     Append(String),
     /// Replaces the value if it is the expected one.
     Swap {
-        /// The value that is replaced.
+        /// The value that the key must have for the swap to succeed.
         expected: Option<String>,
-        /// The value that replaces it.
+        /// The value to store if the swap succeeds.
         new: Option<String>,
     },
 }

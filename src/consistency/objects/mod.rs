@@ -21,7 +21,7 @@ pub use queue::{Queue, QueueRequest, QueueResponse};
 pub use register::{Register, RegisterRequest, RegisterResponse};
 pub use set::{Set, SetRequest, SetResponse};
 
-/// The distinct items with these numbers, counted by first occurrence. `None` if there are none.
+/// Deduplicates `items` and returns those at the positions `numbers`, or `None` if there are none.
 fn numbered<T: Copy + Eq + Hash>(
     items: impl Iterator<Item = T>,
     numbers: Range<usize>,

@@ -18,12 +18,12 @@ pub struct MultiRegister<V> {
     pub initial: V,
 }
 
-/// A part of an operation of a [`MultiRegister`].
+/// One read or write within a [`MultiRegister`] transaction.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Part<K, V> {
-    /// Reads the register of this key.
+    /// Reads the register with the given key.
     Read(K),
-    /// Writes the register of this key.
+    /// Writes a value to the register with the given key.
     Write(K, V),
 }
 

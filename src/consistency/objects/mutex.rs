@@ -53,9 +53,9 @@ impl Specification for Mutex {
         None
     }
 
-    /// Omits the acquires and the releases that return first. A linearization may begin with
-    /// another acquire, but that one returns later, so it can take the place of the omitted one.
-    /// The same holds for the first release.
+    /// For each round, removes the acquire and the release that return earliest. This preserves
+    /// linearizability: if a linearization begins with a different acquire, that acquire returns no
+    /// earlier, so it can take the place of the removed one. The same holds for releases.
     fn without_rounds(&self, calls: &[Call<Self>], rounds: usize) -> Option<Vec<Call<Self>>> {
         let mut kept = Vec::from_iter(calls.iter().cloned().map(Some));
         for request in [MutexRequest::Acquire, MutexRequest::Release] {

@@ -21,9 +21,9 @@ pub enum RegisterRequest<V> {
     Write(V),
     /// Replaces the value if it is the expected one.
     Swap {
-        /// The value that is replaced.
+        /// The value that the register must hold for the swap to succeed.
         expected: V,
-        /// The value that replaces it.
+        /// The value to store if the swap succeeds.
         new: V,
     },
 }
