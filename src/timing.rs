@@ -1,7 +1,8 @@
 //! How long each protocol's timers run.
 //!
-//! A duration is a pure function of the settings, the state after the step that sets the timer, and
-//! the timer. A node draws uniformly from the range, so a model can check the same ranges.
+//! Each timer has a range of possible durations, which depends only on the settings and on the
+//! process's state after it sets the timer. A node picks a duration uniformly at random from the
+//! range, and a model can check the protocol with the same range.
 //!
 //! ```
 //! use core::time::Duration;
@@ -24,8 +25,8 @@ use crate::protocol::Data;
 use crate::replicated_log::{self, StateMachine};
 use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two_phase_commit};
 
-/// The rate of the slowest supported link, in bytes per second: 2 Mbit/s, less a fifth for headers
-/// and other traffic.
+/// The throughput of the slowest supported network link, in bytes per second. This is 2 Mbit/s,
+/// minus 20% for headers and other traffic.
 pub const RATE_MIN: u32 = 200_000;
 
 /// The largest factor by which a node may stretch a resend timeout under load. Other timeouts are
@@ -35,13 +36,13 @@ pub const STRETCH_MAX: u32 = 10;
 /// The shortest and the longest duration of a timer.
 pub type Durations = RangeInclusive<Duration>;
 
-/// Settings that give a duration to each timer `T` of a process with the state `S`.
+/// Settings that determine how long timers run. `S` is the process state, and `T` the timer type.
 pub trait Timeouts<S, T> {
-    /// The durations of a timer that a step has set. `state` is the state after that step.
+    /// The possible durations of `timer`. `state` is the state after the step that set the timer.
     fn range(&self, state: &S, timer: &T) -> Durations;
 }
 
-/// The time that the slowest supported link needs for this many bytes.
+/// The time that it takes to send the given number of bytes over the slowest supported link.
 pub fn transmission(bytes: usize) -> Duration {
     Duration::from_secs(bytes as u64) / RATE_MIN
 }
@@ -75,17 +76,17 @@ impl Default for LogTimeouts {
 }
 
 impl LogTimeouts {
-    /// The number of heartbeats after which a leader without a quorum steps down, or aborts a
-    /// transfer. They span twice the minimum election timeout, so that late responses do not depose
-    /// the leader.
+    /// The number of heartbeat intervals that a leader waits before it steps down for lack of a
+    /// quorum, or aborts a leadership transfer. The intervals add up to twice the minimum election
+    /// timeout, so that late responses do not depose the leader.
     pub fn heartbeats(&self) -> NonZeroU16 {
         let heartbeats = (2 * self.election.as_nanos()).div_ceil(self.heartbeat.as_nanos().max(1));
         let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
         heartbeats.unwrap_or(NonZeroU16::MAX)
     }
 
-    /// The range of a server's timer. At a follower, the heartbeat timer measures the minimum
-    /// election timeout (Raft thesis §4.2.3).
+    /// The possible durations of a server's timer. `leads` is true for the leader. Other servers
+    /// use the heartbeat timer to measure the minimum election timeout (Raft thesis §4.2.3).
     pub fn of_server(&self, leads: bool, timer: &replicated_log::Timer) -> Durations {
         match timer {
             replicated_log::Timer::Heartbeat if leads => exactly(self.heartbeat),
@@ -112,13 +113,13 @@ impl<M: StateMachine> Timeouts<multi_paxos::State<M>, replicated_log::Timer> for
     }
 }
 
-/// The timeouts of Paxos and of its registers.
+/// The timeouts of single-decree Paxos and of the write-once registers built on it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct PaxosTimeouts {
     /// The minimum back-off of a rejected proposer. The maximum is twice as long. Both double with
-    /// each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that a duel
-    /// ends even if a ballot takes longer than this.
+    /// each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that competing
+    /// proposers eventually leave each other enough time to finish even a slow ballot.
     pub campaign: Duration,
     /// The time after which a process repeats a message that may have been lost.
     pub resend: Duration,
@@ -150,7 +151,7 @@ impl PaxosTimeouts {
     }
 }
 
-/// The round of a proposer's latest ballot, or 0.
+/// The round of a proposer's latest ballot, or 0 if there is no such ballot.
 fn round<V>(state: &paxos::State<V>) -> u64 {
     match state {
         paxos::State::Proposer(proposer) => proposer.ballot().map_or(0, |it| it.round),
@@ -180,7 +181,8 @@ impl<K: Data, V: Data> Timeouts<registers::State<K, V>, registers::Timer<K>> for
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct CommitTimeouts {
-    /// The time allowed for a transaction's work. The same time is allowed for its votes.
+    /// The time allowed for executing a transaction, and again for collecting its votes. The
+    /// two-phase commit coordinator allows twice this time for each.
     pub deadline: Duration,
     /// The time after which a process repeats a message that may have been lost.
     pub resend: Duration,
@@ -199,9 +201,9 @@ impl Default for CommitTimeouts {
 }
 
 impl CommitTimeouts {
-    /// The range of a ledger's timer. `commitment` gives the ranges for the underlying commit
-    /// protocol. A coordinator's deadline for work is extended by the time needed to transmit the
-    /// largest set of changes for one shard.
+    /// The possible durations of a ledger timer. `commitment` supplies them for the timers of the
+    /// underlying commit protocol. The coordinator's deadline for executing a transaction is
+    /// extended by the time needed to send the largest set of changes that any one shard receives.
     pub fn of_ledger<T: Any>(
         &self,
         role: Option<&ledger::Role>,
@@ -232,7 +234,7 @@ impl<S> Timeouts<S, two_phase_commit::Timer> for CommitTimeouts {
     fn range(&self, _: &S, timer: &two_phase_commit::Timer) -> Durations {
         use two_phase_commit::Timer::{Deadline, Inquire, Resend};
         exactly(match timer {
-            // One deadline covers both the work and the votes.
+            // The coordinator sets this timer for the work, and restarts it for the votes.
             Deadline(_) => self.deadline.saturating_mul(2),
             Resend(_) | Inquire(_) => self.resend,
         })
@@ -255,7 +257,7 @@ impl<S> Timeouts<S, three_phase_commit::Timer> for CommitTimeouts {
 #[non_exhaustive]
 pub struct ReplicationTimeouts {
     /// The time after which a process repeats a message that may have been lost. In the t-connected
-    /// protocol, the process then also responds without waiting for the central node.
+    /// protocol, it also limits how long a process waits for the central node before responding.
     pub resend: Duration,
 }
 

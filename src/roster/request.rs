@@ -1,4 +1,4 @@
-//! The changes that an operator requests, and the reasons for which a leader refuses them.
+//! The membership changes that an operator can request, and the reasons why a leader refuses them.
 
 use alloc::vec::Vec;
 
@@ -17,14 +17,14 @@ pub enum Change {
         /// The address of the new member.
         address: Address,
     },
-    /// Removes a voter. Removing a learner cancels the change that added it.
+    /// Removes a member. If the member is still a learner, this cancels the change that added it.
     Remove {
-        /// The member.
+        /// The member to remove.
         node: ProcessId,
     },
-    /// Adds a learner, and removes a voter at the moment at which the learner is promoted.
+    /// Replaces a voter with a new learner. The voter is removed when the learner is promoted.
     Replace {
-        /// The voter.
+        /// The voter to replace.
         node: ProcessId,
         /// The address of the new member. `None` reuses the voter's address.
         address: Option<Address>,
@@ -36,16 +36,16 @@ pub enum Change {
         /// Its new address.
         address: Address,
     },
-    /// Binds a new member permanently to its store. The member must not run before that.
+    /// Permanently registers a new member's store. The member must not run until it has joined.
     Join {
-        /// The learner.
+        /// The learner that is joining.
         node: ProcessId,
-        /// The incarnation of its store.
+        /// The random id of the learner's store, which distinguishes its disk from a replacement.
         disk: Incarnation,
     },
 }
 
-/// Why a leader refuses a change. The numbers are the ids of nodes.
+/// Why a leader refuses a change. Every `u16` in a variant is a node id.
 #[derive(Clone, Debug, Eq, PartialEq, Error)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the text of each error explains it")]
@@ -108,7 +108,7 @@ pub enum Objection {
 }
 
 impl Objection {
-    /// Whether the objection depends on which members are up, so that a retry may succeed.
+    /// Whether a later retry may succeed, because the objection depends on which members are up.
     pub fn is_transient(&self) -> bool {
         matches!(
             self,

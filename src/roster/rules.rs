@@ -1,4 +1,4 @@
-//! The membership rules, as named functions with their reasons.
+//! The rules for cluster membership, each documented with the reason why it is needed.
 
 use auto_impl::auto_impl;
 
@@ -16,15 +16,16 @@ pub trait Rules: Send + Sync {
         in_file.is_none() || in_file == disk
     }
 
-    /// A starting node takes its address from its store, unless the roster in its files has a
-    /// higher version. That can happen if the node was moved while it was down.
+    /// Whether a starting node takes its address from its store instead of its roster or cluster
+    /// file, given the roster version in each. The file wins only if it is newer, which can happen
+    /// if the node's address changed while the node was down.
     fn prefers_store(&self, stored: u64, in_files: u64) -> bool {
         stored >= in_files
     }
 
-    /// Whether a node stops when a running peer reports a different disk for it. The node stops if
-    /// it has no evidence that its own disk is the original. That is the case while the node is
-    /// new, or is the only member that its cluster has ever had.
+    /// Whether a node stops when a peer has recorded a different disk for it. The node stops if
+    /// it has no evidence that its own disk is the original: the roster has never changed, and the
+    /// node is either new or the only founding member.
     fn yields(&self, roster: &Roster, is_new: bool) -> bool {
         roster.version == 0 && (is_new || roster.first.len() == 1)
     }
@@ -35,31 +36,31 @@ pub trait Rules: Send + Sync {
         (own.iter()).all(|(node, disk)| other.get(node).is_none_or(|it| it == disk))
     }
 
-    /// A node adopts the roster in a peer's greeting if that roster is newer. A member that has
-    /// missed changes could otherwise neither admit the leader nor respond to it.
+    /// A node adopts the roster in a peer's greeting if it has a higher version. Otherwise a member
+    /// that has missed changes might not know the leader, and could not communicate with it.
     fn adopts(&self, known: u64, greeted: u64) -> bool {
         greeted > known
     }
 
-    /// A node dials every member that has joined. This includes a voter whose address was given to
-    /// its replacement, because its vote counts until it is removed.
+    /// A node connects to every member that has joined. This includes a voter whose replacement has
+    /// taken over its address, because the old voter counts towards quorums until it is removed.
     fn dials(&self, roster: &Roster, peer: ProcessId) -> bool {
         roster.member(peer).is_some_and(|it| it.disk.is_some())
     }
 
-    /// A member may connect only from the disk with which it joined. On any other disk, it has lost
-    /// its votes and acknowledgements.
+    /// A member may connect only if it still has the disk that it joined with. With any other disk,
+    /// it has forgotten the votes that it cast and the entries that it acknowledged.
     fn admits(&self, joined_with: Option<&Incarnation>, disk: &Incarnation) -> bool {
         joined_with == Some(disk)
     }
 
-    /// A connection stays open until either end changes its address. An old connection would make a
-    /// node appear to be reachable at a wrong address.
+    /// A connection stays open only while both ends keep their addresses. Otherwise an old
+    /// connection would make a node appear reachable even if its new address is wrong.
     fn keeps(&self, made: &Route, now: &Route) -> bool {
         made == now
     }
 
-    /// A peer counts as up if each of the two nodes has reached the other at its current address.
+    /// A peer counts as up only if there are connections in both directions, to current addresses.
     fn is_up(&self, has_outbound: bool, has_inbound: bool) -> bool {
         has_outbound && has_inbound
     }
@@ -76,13 +77,14 @@ pub trait Rules: Send + Sync {
         is_majority(voters, up)
     }
 
-    /// A member's address may change only if the other members that are up, `remaining`, include
-    /// majorities of both the old and the new voters. They can then correct a wrong address.
+    /// A member's address may change only if the cluster could correct a wrong address without that
+    /// member. `remaining` holds the other available members, and must include a majority of both
+    /// the old and the new voters.
     fn may_move(&self, membership: Membership, remaining: ProcessSet) -> bool {
         is_majority(membership.voters, remaining) && is_majority(membership.next, remaining)
     }
 
-    /// A member may register a disk only if it has never had one.
+    /// A member may join, and thereby register its disk, only once.
     fn may_join(&self, joined_with: Option<&Incarnation>) -> bool {
         joined_with.is_none()
     }

@@ -15,7 +15,7 @@ pub enum Message {
     Prepare {
         /// The transaction.
         transaction: TransactionId,
-        /// All participants, without the coordinator.
+        /// The transaction's participants, excluding the coordinator.
         participants: BTreeSet<ProcessId>,
     },
     /// A participant votes.
@@ -30,25 +30,25 @@ pub enum Message {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// A participant is committable.
+    /// A participant acknowledges PreCommit, and is now committable.
     Acknowledge {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The outcome: from a coordinator, or in response to an inquiry.
+    /// The outcome, announced by a coordinator or sent in response to an inquiry.
     Decision {
         /// The transaction.
         transaction: TransactionId,
         /// The outcome.
         decision: Decision,
     },
-    /// Elects the receiver to coordinate termination, because all processes with lower ids have
-    /// failed.
+    /// Asks the receiver to take over as coordinator, because the sender considers all processes
+    /// with lower ids to have failed. A waiting participant also sends it to poll its coordinator.
     Elected {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The termination coordinator requests a process's state.
+    /// A newly elected coordinator asks a process for its state in the transaction.
     StateRequest {
         /// The transaction.
         transaction: TransactionId,
@@ -57,7 +57,7 @@ pub enum Message {
     StateReport {
         /// The transaction.
         transaction: TransactionId,
-        /// The process's standing: aborted, uncertain, committable or committed.
+        /// The sender's state: aborted, uncertain, committable or committed.
         standing: Standing,
     },
     /// A process that has failed and recovered asks for the outcome.
@@ -92,7 +92,7 @@ pub enum Timer {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// An undecided process resends a message that has had no response.
+    /// An undecided process resends a message that has not been answered yet.
     Resend {
         /// The transaction.
         transaction: TransactionId,
@@ -101,7 +101,7 @@ pub enum Timer {
     Suspect {
         /// The transaction.
         transaction: TransactionId,
-        /// The process that this timer declares failed.
+        /// The process to suspect when the timer expires.
         process: ProcessId,
     },
     /// A recovering process asks for the outcome again.

@@ -17,28 +17,30 @@
 //!                    forces Committed; Commit           →   forces Committed
 //! ```
 //!
-//! The transaction aborts if a participant votes No, or fails before it votes.
+//! To *force* a record is to make it durable before acting on it. The transaction aborts if a
+//! participant votes No, or fails before it votes.
 //!
 //! # Why it does not block, and at what cost
 //!
 //! *No process commits while an operational process is uncertain.* If the coordinator fails, the
-//! operational participants can therefore decide without it. They elect the one with the smallest
-//! id, which collects their states. If all are uncertain, no process has committed, so it aborts
-//! (TR3). If one is committable, it makes the others committable and then commits (TR4).
+//! operational participants can therefore decide without it. The one with the smallest id becomes
+//! the new coordinator and collects their states. If all are uncertain, no process can have
+//! committed, so the new coordinator aborts (TR3). If any is committable, the new coordinator makes
+//! the others committable too, and then commits (TR4).
 //!
 //! This costs an extra round of messages, and is safe only if every suspected process *has* failed.
 //! After a false suspicion or a partition, processes may reach different decisions.
 //!
 //! A process that crashes while undecided does not know what the others have done since. After
-//! restarting, it asks all of them for the outcome until one knows it. Its inquiry also shows that
-//! it has failed, and it takes no part in termination. If every process crashes while undecided,
-//! all block forever. The book recovers from such a total failure by identifying the last process
-//! to fail, but that is not implemented here.
+//! restarting, it keeps asking them for the outcome. Its inquiry also tells them that it crashed,
+//! so they exclude it from the termination protocol. If every process crashes while undecided, all
+//! block forever. The book recovers from such a total failure by identifying the last process to
+//! fail, but that is not implemented here.
 //!
-//! As in the book, accurate failure detection is *assumed*, not enforced. A timeout must exceed the
-//! longest wait of any operational process, including waits for other processes' timeouts. Work
-//! that is never prepared has no timeout, so the application must finish every transaction that it
-//! begins.
+//! As in the book, accurate failure detection is *assumed*, not enforced. The timeout must exceed
+//! the longest time that an operational process can take to respond, even if that process is itself
+//! waiting for a timeout. A transaction has no timeout until it is prepared, so the application
+//! must finish every transaction that it begins.
 //!
 //! Outcomes are kept forever, because a recovering process may ask for any of them.
 //!
@@ -78,7 +80,7 @@ pub struct ThreePhaseCommit<R = Published> {
 }
 
 impl ThreePhaseCommit {
-    /// Creates a coordinator and `participants` participants, with the published rules.
+    /// Configures one coordinator and the given number of participants, with the published rules.
     ///
     /// # Errors
     ///
@@ -112,8 +114,8 @@ impl<R: Rules> Step<'_, ThreePhaseCommit<R>, &mut State> {
         Step::new(self.protocol, self.me, state, self.effects)
     }
 
-    /// Restores what the disk holds. A process that was undecided asks all others for the outcome.
-    /// Work that was not prepared is lost.
+    /// Recovers the durable state, and asks the other processes for the outcome of each undecided
+    /// transaction. Transactions that were not yet prepared are lost.
     fn start(&mut self, durable: Durable) {
         if self.me == COORDINATOR {
             let epoch = self.protocol.rules.epoch(durable.epoch);
@@ -141,7 +143,6 @@ impl<R: Rules> Step<'_, ThreePhaseCommit<R>, &mut State> {
         }
     }
 
-    /// The application begins a transaction.
     fn begin(&mut self) {
         if self.me != COORDINATOR {
             return self.emit(Output::Refused(TransactionId::default(), Refusal::Role));
@@ -163,13 +164,13 @@ impl<R: Rules> TransactionStep<'_, R> {
             Input::Submit(request) => self.on_request(request),
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(timer) => self.on_timeout(timer),
-            // These concern no transaction.
+            // These inputs never get here, because they do not belong to a transaction.
             Input::Start(_) | Input::Durable(_) => {}
         }
     }
 }
 
-/// The transaction of an input, if it concerns a single one.
+/// The existing transaction that `input` refers to, if any.
 fn transaction<R: Rules>(input: &Input<ThreePhaseCommit<R>>) -> Option<TransactionId> {
     match input {
         Input::Receive { message, .. } => Some(message.transaction()),
@@ -185,7 +186,7 @@ fn transaction<R: Rules>(input: &Input<ThreePhaseCommit<R>>) -> Option<Transacti
             | Request::Abort(transaction)
             | Request::Abandon(transaction),
         ) => Some(*transaction),
-        // These inputs name no transaction, and a new transaction has no timers.
+        // `Begin` creates a transaction, but that transaction has no timers to update yet.
         Input::Submit(Request::Begin) | Input::Start(_) | Input::Durable(_) => None,
     }
 }
@@ -217,7 +218,7 @@ impl<R: Rules> Protocol for ThreePhaseCommit<R> {
         input: Input<Self>,
         effects: &mut dyn Effects<Self>,
     ) {
-        // Only a start changes the timers of more than one transaction.
+        // Recompute only the affected transaction's timers. Starting affects all transactions.
         let transaction = transaction(&input);
         let is_start = matches!(input, Input::Start(_));
         let timers = |state: &State| match transaction {

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::protocol::{ProcessId, Step};
 
-/// A step of a process in one transaction.
+/// The context in which a process handles one input for a single transaction.
 pub(super) type TransactionStep<'a, R> = Step<'a, ThreePhaseCommit<R>, InTransaction<'a>>;
 
 impl<R: Rules> TransactionStep<'_, R> {
@@ -124,7 +124,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.state.set(Progress::Undecided(undecided));
     }
 
-    /// The participant votes. It forces Prepared before a Yes, and Aborted before a No.
+    /// Votes on the transaction, after forcing a Prepared record for Yes or an Aborted one for No.
     fn on_prepare(&mut self, from: ProcessId, participants: BTreeSet<ProcessId>) {
         let is_asked = from == COORDINATOR && participants.contains(&self.me);
         if !is_asked || !self.are_participants(&participants) {
@@ -178,14 +178,14 @@ impl<R: Rules> TransactionStep<'_, R> {
                 }
             }
             Vote::No => {
-                // This participant has aborted, and need not be informed.
+                // The sender has already aborted. Mark it as failed so that `decide` skips it.
                 failed.insert(from);
                 self.decide(Decision::Abort);
             }
         }
     }
 
-    /// The votes have timed out. The coordinator may abort, because no process is committable yet.
+    /// Stops waiting for votes. Aborting is safe, because no process is committable yet.
     pub(super) fn on_deadline(&mut self) {
         if let Some(undecided) = self.state.undecided()
             && let Some(Round::Votes { yes }) = &undecided.round
@@ -214,7 +214,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.check_acknowledgements();
     }
 
-    /// The second phase at a participant.
+    /// Becomes committable and acknowledges, unless the sender is considered to have failed.
     fn on_pre_commit(&mut self, from: ProcessId) {
         let transaction = self.state.id;
         let Some(undecided) = self.state.undecided() else {
@@ -241,7 +241,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The commit point: all operational processes are committable.
+    /// Commits if all other operational processes have acknowledged PreCommit.
     pub(super) fn check_acknowledgements(&mut self) {
         let me = self.me;
         let Some(undecided) = self.state.undecided() else {
@@ -257,7 +257,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The coordinator forces its decision, and then sends it to all operational processes.
+    /// Forces the coordinator's decision to disk, and sends it to the other operational processes.
     pub(super) fn decide(&mut self, decision: Decision) {
         let (me, transaction) = (self.me, self.state.id);
         let Some(undecided) = self.state.undecided() else {
@@ -268,15 +268,15 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.send_all(informed, &decided(transaction, decision));
     }
 
-    /// Decides, and informs only the application. The record is forced. Otherwise a crash could
-    /// erase an abort, and redone work and a delayed Prepare could then lead to a Yes.
+    /// Forces the decision to disk and outputs it, without sending messages. If a crash could erase
+    /// an abort, the participant might redo the work and vote Yes on a delayed Prepare.
     pub(super) fn settle(&mut self, decision: Decision) {
         self.persist(record(self.state.id, decision));
         self.finish(decision);
     }
 
-    /// Adopts the outcome that another process reports. An abort is not forced. If a crash loses
-    /// the record, the process either inquires again or does not know the transaction.
+    /// Adopts the outcome that another process reports. An abort need not be forced to disk: if a
+    /// crash loses it, a prepared process inquires again, and any other forgets the transaction.
     fn on_decision(&mut self, decision: Decision) {
         let standing = self.state.standing();
         // No other process can have decided before the coordinator requests votes.
@@ -298,8 +298,8 @@ impl<R: Rules> TransactionStep<'_, R> {
                 self.append(record(self.state.id, decision));
                 self.finish(decision);
             }
-            // Either the transaction is finished or unknown, or this is a Commit without this
-            // process's Yes, which no correct process sends.
+            // Ignore decisions on finished or unknown transactions. Also ignore a Commit if this
+            // process has not voted Yes, because no correct process sends one in that case.
             _ => {}
         }
     }

@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use super::TransactionId;
 use crate::protocol::{DiskState, ProcessId};
 
-/// A record of the log.
+/// A log record. A *forced* record must be durable before the process acts on it.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record {
-    /// The coordinator's new epoch for transaction ids. Forced at each start.
+    /// The coordinator began a new epoch for transaction ids. Forced whenever it starts.
     Started {
         /// The epoch.
         epoch: u64,
@@ -24,17 +24,17 @@ pub enum Record {
     Prepared {
         /// The transaction.
         transaction: TransactionId,
-        /// The participants, without the coordinator.
+        /// The transaction's participants, excluding the coordinator.
         participants: BTreeSet<ProcessId>,
     },
-    /// The transaction committed. The record is forced, so that a reported outcome survives a total
-    /// failure. After a partial failure, a surviving process could supply the outcome.
+    /// The transaction committed. The record is forced, so that a reported commit is not lost even
+    /// if all processes crash.
     Committed {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The transaction aborted. The record is forced if this process made the decision, and lazy if
-    /// it received the decision.
+    /// The transaction aborted. The record is forced if this process made the decision, and written
+    /// lazily if another process did.
     Aborted {
         /// The transaction.
         transaction: TransactionId,
@@ -53,9 +53,9 @@ pub struct Durable {
 /// The durable status of a transaction.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub enum Remembered {
-    /// Undecided.
+    /// The transaction is prepared, and its outcome is not known yet.
     Prepared {
-        /// The participants, without the coordinator.
+        /// The transaction's participants, excluding the coordinator.
         participants: BTreeSet<ProcessId>,
     },
     /// The transaction committed.

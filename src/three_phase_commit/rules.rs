@@ -6,13 +6,12 @@
 use super::{Decision, Standing, Vote};
 use auto_impl::auto_impl;
 
-/// The termination coordinator's next action, once every unsuspected process has reported its
-/// state.
+/// What a newly elected coordinator does once every operational process has reported its state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Termination {
     /// Decide immediately.
     Decide(Decision),
-    /// First make all operational processes committable.
+    /// Make all operational processes committable, and commit afterwards.
     PreCommit,
 }
 
@@ -20,14 +19,14 @@ pub enum Termination {
 /// Hadzilacos, Goodman 1987.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The coordinator's epoch after a start, given the epoch `recovered` from disk. Each start
-    /// uses a new epoch, so that transaction ids are never reused after a crash.
+    /// The epoch that a starting coordinator uses, where `recovered` is the last epoch on its disk.
+    /// The epoch increases every time, so that transaction ids are never reused after a crash.
     fn epoch(&self, recovered: u64) -> u64 {
         recovered + 1
     }
 
-    /// A participant's response to Prepare, if any (§7.5, step 2). It votes Yes if it has the work,
-    /// and repeats that vote while it is uncertain or committable.
+    /// A participant's response to Prepare, if any (§7.5, step 2). It votes Yes if it still holds
+    /// the transaction's work, and repeats that vote while it is uncertain or committable.
     fn vote(&self, standing: Standing) -> Option<Vote> {
         match standing {
             Standing::Working | Standing::Uncertain | Standing::Committable => Some(Vote::Yes),
@@ -42,8 +41,9 @@ pub trait Rules: Send + Sync {
         yes == participants
     }
 
-    /// The coordinator's decision if the votes time out or a participant fails. It aborts, which is
-    /// safe because no process can have committed (§7.5, timeout action of step 3).
+    /// The coordinator's decision if voting times out or a participant fails during voting. It
+    /// aborts, which is safe because no process can have committed (§7.5, timeout action of step
+    /// 3).
     fn deadline(&self, yes: usize, participants: usize) -> Decision {
         let _ = (yes, participants);
         Decision::Abort
@@ -62,10 +62,10 @@ pub trait Rules: Send + Sync {
         None
     }
 
-    /// Whether a process follows a coordinator, given whether it believes that the coordinator
-    /// `has_failed`. Coordinators take over in order of their ids. A process that follows one
-    /// treats all earlier ones as failed, and ignores their requests (§7.5, the termination
-    /// protocol).
+    /// Whether a process obeys a coordinator's request. `has_failed` is true if the process
+    /// considers that coordinator to have failed. Coordinators take over in order of their ids, so
+    /// a process treats all predecessors of its current coordinator as failed (§7.5, the
+    /// termination protocol).
     fn follows(&self, has_failed: bool) -> bool {
         !has_failed
     }
@@ -95,8 +95,8 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// The unilateral decision of a process that recovers undecided. The default is `None`, because
-    /// the others may have decided either way (§7.5, recovery).
+    /// The unilateral decision of a process that restarts without knowing the outcome. The default
+    /// is `None`, because the others may have decided either way (§7.5, recovery).
     fn recovering(&self) -> Option<Decision> {
         None
     }

@@ -12,10 +12,10 @@ use crate::protocol::ProcessId;
 /// A process's state.
 #[derive(Clone, Default, Eq, Hash, PartialEq)]
 pub struct State {
-    /// The epoch of new transaction ids. It counts the coordinator's starts from 1, and is 0 at a
-    /// participant.
+    /// The epoch of new transaction ids: the number of times that the coordinator has started. It
+    /// is always 0 at a participant.
     pub epoch: u64,
-    /// How many ids of this epoch the coordinator has assigned.
+    /// The number of transactions that the coordinator has begun in this epoch.
     pub begun: u64,
     /// The progress of each transaction.
     pub transactions: BTreeMap<TransactionId, Progress>,
@@ -24,13 +24,13 @@ pub struct State {
 /// The progress of a transaction that a process remembers.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub enum Progress {
-    /// The application is working. Volatile.
+    /// The application is still executing the transaction. This state is lost in a crash.
     Working,
     /// The process is running the commit protocol, and does not know the outcome.
     Undecided(Undecided),
     /// The process crashed while undecided, and is asking for the outcome.
     Recovering {
-        /// The participants, without the coordinator.
+        /// The transaction's participants, excluding the coordinator.
         participants: BTreeSet<ProcessId>,
     },
     /// Committed.
@@ -39,19 +39,19 @@ pub enum Progress {
     Aborted,
 }
 
-/// A transaction that is undecided at an operational process.
+/// A process's state in a transaction while it runs the commit protocol.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct Undecided {
-    /// The participants, without the coordinator.
+    /// The transaction's participants, excluding the coordinator.
     pub participants: BTreeSet<ProcessId>,
-    /// Whether the process is committable: it knows that all have voted Yes. Otherwise it is
-    /// uncertain.
+    /// Whether the process knows that all participants have voted Yes. If so, it is *committable*,
+    /// and otherwise *uncertain*.
     pub is_committable: bool,
-    /// The coordinator that the process follows; itself, if it coordinates.
+    /// The current coordinator according to this process, which may be the process itself.
     pub coordinator: ProcessId,
     /// The processes that are considered failed, including all with a lower id than `coordinator`.
     pub failed: BTreeSet<ProcessId>,
-    /// The round of messages that the process collects responses to, if it coordinates.
+    /// The responses collected so far, or `None` if this process is not the coordinator.
     pub round: Option<Round>,
 }
 
@@ -63,14 +63,14 @@ pub enum Round {
         /// The participants that have voted Yes.
         yes: BTreeSet<ProcessId>,
     },
-    /// Termination protocol: the standing of each operational process.
+    /// Termination protocol: a state report from each operational process.
     Reports {
         /// The reports received so far, and the coordinator's own.
         reports: BTreeMap<ProcessId, Standing>,
     },
     /// Second phase: acknowledgements.
     Acknowledgements {
-        /// The processes that are committable, the coordinator included.
+        /// The processes known to be committable, including the coordinator.
         from: BTreeSet<ProcessId>,
     },
 }
@@ -78,13 +78,13 @@ pub enum Round {
 /// A transaction's state at a process. Unlike [`Progress`], it covers unknown transactions.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Standing {
-    /// The process does not remember it: no work was begun, or a crash has lost the work.
+    /// The process has never seen the transaction, or has abandoned it or lost it in a crash.
     Unknown,
-    /// The application is working.
+    /// The application is still executing the transaction.
     Working,
     /// The process has voted Yes, or asked for votes, and does not know whether all have voted Yes.
     Uncertain,
-    /// All have voted Yes.
+    /// The process knows that all participants have voted Yes, but has not committed yet.
     Committable,
     /// The process crashed while undecided, and does not know the outcome.
     Recovering,
@@ -95,7 +95,7 @@ pub enum Standing {
 }
 
 impl State {
-    /// The standing of a transaction.
+    /// Returns the state of `transaction` at this process.
     pub fn standing(&self, transaction: TransactionId) -> Standing {
         standing(self.transactions.get(&transaction))
     }
@@ -159,7 +159,7 @@ fn standing(progress: Option<&Progress>) -> Standing {
     }
 }
 
-/// A view of one transaction's state. Most steps need nothing else.
+/// A view of a process's state that is restricted to one transaction.
 pub(super) struct InTransaction<'a> {
     pub id: TransactionId,
     all: &'a mut BTreeMap<TransactionId, Progress>,
@@ -198,7 +198,7 @@ impl<'a> InTransaction<'a> {
 }
 
 impl Undecided {
-    /// The process follows the original coordinator, and is uncertain.
+    /// Creates the state of an uncertain process that follows the original coordinator.
     pub(super) fn new(participants: BTreeSet<ProcessId>, round: Option<Round>) -> Self {
         Self {
             participants,
@@ -216,7 +216,7 @@ impl Undecided {
         }
     }
 
-    /// The processes that take part and are not known to have failed.
+    /// The transaction's processes, except those considered to have failed.
     pub(super) fn operational(&self) -> impl Iterator<Item = ProcessId> + use<'_> {
         everybody(&self.participants).filter(|process| !self.failed.contains(process))
     }
@@ -245,7 +245,7 @@ impl Undecided {
     }
 }
 
-/// The coordinator and these participants.
+/// Iterates over the original coordinator, followed by `participants`.
 pub(super) fn everybody(
     participants: &BTreeSet<ProcessId>,
 ) -> impl Iterator<Item = ProcessId> + use<'_> {

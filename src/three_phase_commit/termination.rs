@@ -1,8 +1,8 @@
-//! The termination protocol of operational processes after a failure, and the recovery of failed
-//! ones (Bernstein, Hadzilacos, Goodman 1987, §7.5).
+//! Failure handling (Bernstein, Hadzilacos, Goodman 1987, §7.5). Operational processes reach a
+//! decision through the termination protocol, and restarted processes ask them for the outcome.
 //!
-//! The operational process with the smallest id coordinates the termination. It requests the
-//! standing of all operational processes, and decides:
+//! The operational process with the smallest id becomes the new coordinator. It collects the states
+//! of all operational processes, and applies these rules:
 //!
 //! ```text
 //! rule   reports                                     decision
@@ -20,7 +20,7 @@ use super::{COORDINATOR, Decision, Message, Progress, Round, Rules, Standing, Te
 use crate::protocol::ProcessId;
 
 impl<R: Rules> TransactionStep<'_, R> {
-    /// Handles the failure of `process`, detected by a timeout or by its inquiry after a restart.
+    /// Handles the failure of `process`, which has timed out or has inquired after a restart.
     pub(super) fn on_failure(&mut self, process: ProcessId) {
         let Some(undecided) = self.state.undecided() else {
             return;
@@ -44,7 +44,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The coordinator has failed: the next operational process in the order of ids takes over.
+    /// Replaces the failed coordinator with the operational process that has the next higher id.
     fn elect(&mut self) {
         let transaction = self.state.id;
         let Some(undecided) = self.state.undecided() else {
@@ -58,13 +58,13 @@ impl<R: Rules> TransactionStep<'_, R> {
                 undecided.follow(process);
                 self.send(process, Message::Elected { transaction });
             }
-            // This process followed a coordinator with a higher id than its own, and no successor
-            // is left. Only a false suspicion leads here.
+            // No candidate is left. This happens only if this process was falsely suspected, and so
+            // followed a coordinator with a higher id than its own.
             None => {}
         }
     }
 
-    /// Another process reports that all processes before this one have failed.
+    /// Takes over as coordinator, because `from` suspects all processes with ids below this one's.
     pub(super) fn on_elected(&mut self, from: ProcessId) {
         match self.state.progress() {
             Some(Progress::Undecided(undecided)) => {
@@ -72,7 +72,7 @@ impl<R: Rules> TransactionStep<'_, R> {
                     self.terminate();
                 }
             }
-            // This process has failed too. The sender will learn that from its inquiry.
+            // A restarted process cannot coordinate. Its inquiries tell the sender that it crashed.
             Some(Progress::Recovering { .. }) => {}
             None | Some(Progress::Working | Progress::Committed | Progress::Aborted) => {
                 self.send_outcome(from);
@@ -80,8 +80,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// This process coordinates the termination: it requests the standing of all operational
-    /// processes.
+    /// Starts the termination protocol as coordinator, by asking the others for their states.
     fn terminate(&mut self) {
         let (me, transaction) = (self.me, self.state.id);
         let Some(undecided) = self.state.undecided() else {
@@ -95,8 +94,8 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.check_reports();
     }
 
-    /// A coordinator of the termination requests this process's standing. From now on the process
-    /// ignores earlier coordinators.
+    /// Reports this process's state to the new coordinator `from`. From now on, the process ignores
+    /// requests from earlier coordinators.
     pub(super) fn on_state_request(&mut self, from: ProcessId) {
         if let Some(undecided) = self.state.undecided() {
             if !self.protocol.rules.follows(!undecided.is_operational(from)) {
@@ -124,7 +123,7 @@ impl<R: Rules> TransactionStep<'_, R> {
     }
 
     pub(super) fn on_state_report(&mut self, from: ProcessId, standing: Standing) {
-        // No correct process reports another standing.
+        // A correct process reports only these four states, so ignore any other.
         let is_reported = matches!(
             standing,
             Standing::Aborted | Standing::Uncertain | Standing::Committable | Standing::Committed
@@ -139,7 +138,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// The termination rules apply once all operational processes have reported.
+    /// Applies the termination rules if all operational processes have reported their states.
     fn check_reports(&mut self) {
         let Some(undecided) = self.state.undecided() else {
             return;
@@ -170,7 +169,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// No process has reported the outcome yet.
+    /// Handles the inquiry timer, which expires if no process has reported the outcome yet.
     pub(super) fn inquire(&mut self) {
         match self.protocol.rules.recovering() {
             Some(decision) => self.settle(decision),
@@ -184,7 +183,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.send_outcome(from);
     }
 
-    /// Reports the outcome, if this process knows it, or can still abort by itself.
+    /// Sends the outcome if it is known. A participant that has not voted yet aborts first.
     pub(super) fn send_outcome(&mut self, to: ProcessId) {
         let standing = self.state.standing();
         let Some(decision) = self.protocol.rules.answer(standing) else {
@@ -208,11 +207,12 @@ impl<R: Rules> TransactionStep<'_, R> {
             return;
         };
         let message = match undecided.round {
-            // A coordinator that has decided responds with the outcome.
+            // A participant polls its coordinator, which responds with the outcome once decided.
             None => Message::Elected { transaction },
             Some(Round::Reports { .. }) => Message::StateRequest { transaction },
             Some(Round::Acknowledgements { .. }) => Message::PreCommit { transaction },
-            // The deadline ends this round.
+            // Prepare is never resent. If a vote is missing at the deadline, the transaction
+            // aborts.
             Some(Round::Votes { .. }) => return,
         };
         self.effects.send_all(undecided.awaited(), &message);

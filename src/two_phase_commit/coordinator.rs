@@ -15,9 +15,9 @@ pub(super) type CoordinatorStep<'a, R> = Step<'a, TwoPhaseCommit<R>, &'a mut Coo
 /// all participants have acknowledged the commit.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Coordinator {
-    /// The epoch of new transaction ids. It counts the coordinator's starts from 1.
+    /// The epoch of new transaction ids: the number of times that the coordinator has started.
     pub epoch: u64,
-    /// How many ids of this epoch are assigned.
+    /// The number of transactions begun in this epoch.
     pub begun: u64,
     /// The progress of each transaction.
     pub transactions: BTreeMap<TransactionId, Progress>,
@@ -26,7 +26,7 @@ pub struct Coordinator {
 /// A transaction's progress at the coordinator.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum Progress {
-    /// The application is working on the participants.
+    /// The application is still executing the transaction at the participants.
     Working,
     /// The first phase: the coordinator is collecting votes.
     Voting {
@@ -40,7 +40,7 @@ pub enum Progress {
     Committed {
         /// The participants.
         participants: BTreeSet<ProcessId>,
-        /// The participants whose commit is not known to be durable.
+        /// The participants that have not acknowledged the commit yet.
         unacknowledged: BTreeSet<ProcessId>,
     },
 }
@@ -48,7 +48,7 @@ pub enum Progress {
 /// A transaction's phase at the coordinator: [`Progress`] without the participants.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Phase {
-    /// The application is working on the participants.
+    /// The application is still executing the transaction at the participants.
     Working,
     /// The first phase: the coordinator is collecting votes.
     Voting,
@@ -57,7 +57,7 @@ pub enum Phase {
 }
 
 impl Progress {
-    /// The phase.
+    /// Returns the transaction's current phase.
     pub fn phase(&self) -> Phase {
         match self {
             Progress::Working => Phase::Working,
@@ -102,7 +102,8 @@ impl Coordinator {
         }
     }
 
-    /// The participant may forget every outcome below this id. Ids only grow, so this stays true.
+    /// Returns the id below which `participant` may forget all outcomes. The result stays valid,
+    /// because new transactions always get higher ids.
     fn watermark(&self, participant: ProcessId, keeps_for_peers: bool) -> TransactionId {
         let oldest = self
             .transactions
@@ -129,7 +130,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(Timer::Deadline(transaction)) => self.on_deadline(transaction),
             Input::Timeout(Timer::Resend(transaction)) => self.resend_commit(transaction),
-            // The coordinator never sets this timer or requests durability reports.
+            // The coordinator never sets this timer, and never asks for `Input::Durable`.
             Input::Timeout(Timer::Inquire(_)) | Input::Durable(_) => {}
         }
     }
@@ -141,7 +142,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
                 transaction,
                 participants,
             } => self.on_commit_request(transaction, participants),
-            // Under presumed abort, the coordinator records neither, so the two are equivalent.
+            // These requests are equivalent here, because the coordinator never logs an abort.
             Request::Abort(transaction) | Request::Abandon(transaction) => {
                 match self.state.phase(transaction) {
                     Some(Phase::Working | Phase::Voting) => self.abort(transaction, None),
@@ -163,8 +164,8 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// Begins a new epoch, and completes the commits that are on disk. Every other transaction is
-    /// forgotten, which aborts it (presumed abort).
+    /// Begins a new epoch, and resumes the second phase of each unfinished commit in the log. Every
+    /// other transaction is forgotten, which aborts it (presumed abort).
     fn start(&mut self, durable: Durable) {
         let epoch = self.protocol.rules.epoch(durable.epoch);
         self.state.epoch = epoch;
@@ -240,7 +241,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// The work or the votes have timed out.
+    /// Handles a timeout while waiting for the application's commit request or for the votes.
     fn on_deadline(&mut self, transaction: TransactionId) {
         match self.state.transactions.get_mut(&transaction) {
             Some(Progress::Voting { participants, yes })
@@ -255,7 +256,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// A participant's commit is durable.
+    /// Records an acknowledgement, and forgets the transaction once all have arrived.
     fn on_acknowledge(&mut self, from: ProcessId, transaction: TransactionId) {
         let Some(Progress::Committed { unacknowledged, .. }) =
             self.state.transactions.get_mut(&transaction)
@@ -269,7 +270,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// A participant in doubt requests the outcome.
+    /// Sends the outcome to a participant that asked for it, unless it is still undecided.
     fn on_inquire(&mut self, from: ProcessId, transaction: TransactionId) {
         let phase = self.state.phase(transaction);
         if let Some(decision) = self.protocol.rules.answer(phase) {
@@ -288,7 +289,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         self.emit(Output::Decided(transaction, Decision::Abort));
     }
 
-    /// The commit point: a forced record. Nobody learns of the decision before it is durable.
+    /// Commits by forcing a Commit record. No process learns the decision before it is durable.
     fn commit(&mut self, transaction: TransactionId, participants: BTreeSet<ProcessId>) {
         self.persist(Record::Commit {
             transaction,
@@ -313,7 +314,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         self.state.transactions.insert(transaction, progress);
     }
 
-    /// An acknowledgement is missing: the decision, or the acknowledgement, may have been lost.
+    /// Resends Commit to the participants that have not acknowledged it yet.
     fn resend_commit(&mut self, transaction: TransactionId) {
         if let Some(Progress::Committed { unacknowledged, .. }) =
             self.state.transactions.get(&transaction)

@@ -21,8 +21,9 @@
 //! the participants that may have voted Yes, and forgets the transaction without writing a record.
 //! It answers any inquiry about an unknown transaction with Abort (*presumed abort*).
 //!
-//! A participant forces a unilateral abort before revealing it, but writes an abort that it
-//! receives lazily. A committed transaction with *n* participants costs 2n+1 forced writes.
+//! To *force* a record is to make it durable before acting on it. A participant forces an Aborted
+//! record if it aborts unilaterally, but writes the record lazily if another process decided. A
+//! committed transaction with *n* participants costs 2n+1 forced writes.
 //!
 //! # Guarantees
 //!
@@ -71,8 +72,8 @@ pub enum Message {
     Prepare {
         /// The transaction.
         transaction: TransactionId,
-        /// The peers that the participant may ask when in doubt: the other participants under
-        /// cooperative termination, none otherwise.
+        /// The other participants, which the receiver may ask for the outcome. The set is empty
+        /// unless cooperative termination is enabled.
         peers: BTreeSet<ProcessId>,
         /// The watermark: the participant may forget the outcomes of all transactions below this
         /// id.
@@ -92,7 +93,7 @@ pub enum Message {
         /// The decision.
         decision: Decision,
     },
-    /// A participant's commit is durable.
+    /// A participant confirms that it has committed durably.
     Acknowledge {
         /// The transaction.
         transaction: TransactionId,
@@ -121,7 +122,7 @@ impl Message {
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 #[permute(no_ids)]
 pub enum Timer {
-    /// The coordinator's deadline for the work, and then for the votes.
+    /// The coordinator's deadline for the application's commit request. It restarts for the votes.
     Deadline(TransactionId),
     /// The coordinator resends Commit to the participants that have not acknowledged it.
     Resend(TransactionId),
@@ -129,12 +130,12 @@ pub enum Timer {
     Inquire(TransactionId),
 }
 
-/// A process: one of the two roles.
+/// The state of a process, which depends on its role.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum State {
-    /// Process [`COORDINATOR`].
+    /// The state of the process with the id [`COORDINATOR`].
     Coordinator(Coordinator),
-    /// Every other process.
+    /// The state of any other process.
     Participant(Participant),
 }
 
@@ -147,8 +148,8 @@ pub struct TwoPhaseCommit<R = Published> {
 }
 
 impl TwoPhaseCommit {
-    /// Creates a coordinator and `participants` participants, with the published rules and without
-    /// cooperative termination.
+    /// Configures one coordinator and the given number of participants, with the published rules
+    /// and without cooperative termination.
     ///
     /// # Errors
     ///
@@ -172,12 +173,12 @@ impl<R: Rules> TwoPhaseCommit<R> {
         })
     }
 
-    /// Whether a participant in doubt asks its peers too (cooperative termination, Bernstein,
-    /// Hadzilacos, Goodman 1987, §7.4).
+    /// Sets whether a participant in doubt also asks the other participants for the outcome
+    /// (cooperative termination; Bernstein, Hadzilacos, Goodman 1987, §7.4).
     ///
     /// All processes must have the same setting. Turn it off only while no participant is in doubt,
-    /// because the others then stop [keeping outcomes](Rules::keeps_for_peers) for that
-    /// participant.
+    /// because without it participants do not [keep outcomes](Rules::keeps_for_peers) for each
+    /// other.
     #[must_use]
     pub fn cooperative(self, cooperative: bool) -> Self {
         Self {
@@ -267,7 +268,7 @@ impl<R: Rules> Protocol for TwoPhaseCommit<R> {
         {
             return;
         }
-        // Only a start changes the timers of more than one transaction.
+        // Recompute only the affected transaction's timer. Starting affects all transactions.
         let transaction = state.transaction(&input);
         let is_start = matches!(input, Input::Start(_));
         let timers = |state: &State| match transaction {

@@ -1,4 +1,4 @@
-//! The participant: works, votes, and follows the coordinator's decision.
+//! The participant, which executes a transaction, votes, and follows the coordinator's decision.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -12,8 +12,7 @@ use crate::protocol::{Input, Permute, ProcessId, Step};
 
 pub(super) type ParticipantStep<'a, R> = Step<'a, TwoPhaseCommit<R>, &'a mut Participant>;
 
-/// A participant's state: the transactions that it works on, is prepared for, or has finished and
-/// not retired.
+/// A participant's state: its transactions in progress, and the outcomes that it still remembers.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Participant {
     /// The status of each transaction.
@@ -25,11 +24,11 @@ pub struct Participant {
 /// The status of a transaction that the participant remembers.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum Status {
-    /// The application is working. Volatile.
+    /// The application is still executing the transaction. This status is lost in a crash.
     Working,
-    /// The participant has voted Yes, and is in doubt: only the outcome ends the transaction.
+    /// The participant has voted Yes, and is *in doubt*: it must wait to be told the outcome.
     Prepared {
-        /// The processes that a participant in doubt asks, besides the coordinator.
+        /// The other participants to ask for the outcome, in addition to the coordinator.
         peers: BTreeSet<ProcessId>,
     },
     /// Committed.
@@ -41,13 +40,13 @@ pub enum Status {
 /// A transaction's state at a participant. Unlike [`Status`], it covers unknown transactions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Standing {
-    /// The participant does not remember it: no work was begun, or a crash has lost the work.
+    /// The participant never saw the transaction, or has abandoned it or lost it in a crash.
     Unknown,
     /// The transaction is unknown and below the watermark, so its outcome may have been forgotten.
     Retired,
-    /// The application is working.
+    /// The application is still executing the transaction.
     Working,
-    /// The participant has voted Yes, and is in doubt.
+    /// The participant has voted Yes, and does not know the outcome yet.
     Prepared,
     /// Committed.
     Committed,
@@ -70,7 +69,7 @@ impl Participant {
             .collect()
     }
 
-    /// The timer that is set while the participant is in doubt.
+    /// The transaction's inquiry timer, which runs only while the participant is in doubt.
     pub(super) fn timer_of(&self, transaction: TransactionId) -> Option<Timer> {
         let status = self.statuses.get(&transaction)?;
         matches!(status, Status::Prepared { .. }).then_some(Timer::Inquire(transaction))
@@ -94,7 +93,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
             Input::Submit(request) => self.on_request(request),
             Input::Receive { from, message } => self.on_message(from, message),
             Input::Timeout(Timer::Inquire(transaction)) => self.inquire(transaction),
-            // A participant never sets these timers or requests durability reports.
+            // A participant never sets these timers, and never asks for `Input::Durable`.
             Input::Timeout(Timer::Deadline(_) | Timer::Resend(_)) | Input::Durable(_) => {}
         }
     }
@@ -158,8 +157,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
         }
     }
 
-    /// Restores what the disk holds: the transactions in doubt, and the outcomes. Work that was not
-    /// prepared is lost.
+    /// Recovers the prepared and finished transactions from disk, and reports them to the
+    /// application. Transactions that were not yet prepared are lost.
     fn start(&mut self, durable: Durable) {
         self.state.watermark = durable.watermark;
         self.state.statuses = durable.statuses;
@@ -187,7 +186,7 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.emit(output);
     }
 
-    /// The participant votes. It forces Prepared before a Yes, and Aborted before a No.
+    /// Votes on the transaction, after forcing a Prepared record for Yes or an Aborted one for No.
     fn on_prepare(&mut self, transaction: TransactionId, peers: BTreeSet<ProcessId>) {
         let standing = self.standing(transaction);
         let Some(vote) = self.protocol.rules.vote(standing) else {
@@ -204,13 +203,13 @@ impl<R: Rules> ParticipantStep<'_, R> {
                 statuses.insert(transaction, Status::Prepared { peers });
             }
             Vote::No if standing != Standing::Aborted => self.abort_alone(transaction),
-            // The participant repeats its vote.
+            // The record for this vote has already been written.
             Vote::Yes | Vote::No => {}
         }
         self.send(COORDINATOR, Message::Vote { transaction, vote });
     }
 
-    /// The second phase: the coordinator, or a peer, reports the outcome.
+    /// Applies the outcome that the coordinator or a peer reports.
     fn on_decision(&mut self, transaction: TransactionId, decision: Decision) {
         match (decision, self.standing(transaction)) {
             (Decision::Commit, Standing::Prepared) => {
@@ -218,18 +217,18 @@ impl<R: Rules> ParticipantStep<'_, R> {
                 self.send(COORDINATOR, Message::Acknowledge { transaction });
                 self.finish(transaction, decision);
             }
-            // The acknowledgement was lost, or this message is late.
+            // Acknowledge a duplicate Commit, because the first acknowledgement may have been lost.
             (Decision::Commit, Standing::Committed | Standing::Retired) => {
                 self.send(COORDINATOR, Message::Acknowledge { transaction });
             }
-            // The record is lazy. If a crash loses it, the participant either does not know the
-            // transaction, or inquires and learns of the abort again.
+            // The record need not be forced. If a crash loses it, a prepared participant inquires
+            // and learns of the abort again, and an unprepared one forgets the transaction.
             (Decision::Abort, Standing::Prepared | Standing::Working) => {
                 self.append(Record::Aborted { transaction });
                 self.finish(transaction, decision);
             }
-            // Either there is nothing to abort, or this is a Commit without this participant's Yes,
-            // which no correct coordinator sends.
+            // Ignore an Abort if there is nothing to abort. Ignore a Commit if this participant has
+            // not voted Yes, because no correct coordinator sends one in that case.
             (
                 Decision::Abort,
                 Standing::Unknown | Standing::Retired | Standing::Committed | Standing::Aborted,
@@ -251,11 +250,13 @@ impl<R: Rules> ParticipantStep<'_, R> {
             .send_all(asked, &Message::Inquire { transaction });
     }
 
-    /// Cooperative termination: a peer is in doubt. A participant that has not voted aborts,
-    /// durably, before it responds.
+    /// Responds to a peer that asks for the outcome (cooperative termination). If this participant
+    /// has not voted yet, it first aborts and forces the abort to disk.
     fn on_peer_inquire(&mut self, peer: ProcessId, transaction: TransactionId) {
         let standing = self.standing(transaction);
-        // The peer may have prepared before cooperative termination was turned off.
+        // The peer may have prepared before cooperative termination was turned off. Since then,
+        // this participant may have forgotten a commit that the peer awaits, so it must not presume
+        // abort.
         if standing == Standing::Retired && !self.protocol.cooperative {
             return;
         }
@@ -272,14 +273,14 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.send(peer, outcome);
     }
 
-    /// Aborts unilaterally. The record is forced. Otherwise a crash could erase the abort, and
-    /// redone work and a delayed Prepare could then lead to a Yes.
+    /// Aborts unilaterally, and forces the record to disk. If a crash could erase the abort, the
+    /// participant might redo the work and vote Yes on a delayed Prepare.
     fn abort_alone(&mut self, transaction: TransactionId) {
         self.persist(Record::Aborted { transaction });
         self.finish(transaction, Decision::Abort);
     }
 
-    /// No Prepare will come: the work is forgotten, as after a crash.
+    /// Discards the transaction without a record, because the application will never prepare it.
     fn abandon(&mut self, transaction: TransactionId) {
         self.state.statuses.remove(&transaction);
         self.emit(Output::Decided(transaction, Decision::Abort));
@@ -294,8 +295,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
         self.state.statuses.insert(transaction, status);
     }
 
-    /// Forgets the outcomes below the coordinator's watermark. If there are none, the local
-    /// watermark stays unchanged, which saves a write. A delayed Prepare never lowers it.
+    /// Forgets the outcomes of transactions with ids less than `below`, and raises the watermark to
+    /// that id. If there is nothing to forget, the watermark stays unchanged, which saves a write.
     fn retire(&mut self, below: TransactionId) {
         let below = below.max(self.state.watermark);
         let mut older = self.state.statuses.range(..below);
@@ -307,7 +308,6 @@ impl<R: Rules> ParticipantStep<'_, R> {
     }
 }
 
-/// The reason for refusing a request about a transaction of this standing.
 fn refusal(standing: Standing) -> Refusal {
     match standing {
         Standing::Unknown | Standing::Working => Refusal::Unknown,

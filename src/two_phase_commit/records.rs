@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::{Status, TransactionId};
 use crate::protocol::{DiskState, Permute, ProcessId};
 
-/// A record of the log.
+/// A log record. A *forced* record must be durable before the process acts on it.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Record {
-    /// The coordinator's new epoch for transaction ids. Forced at each start.
+    /// The coordinator began a new epoch for transaction ids. Forced whenever it starts.
     Started {
         /// The epoch.
         epoch: u64,
@@ -33,7 +33,7 @@ pub enum Record {
     Prepared {
         /// The transaction.
         transaction: TransactionId,
-        /// The other participants, under cooperative termination.
+        /// The other participants if cooperative termination is enabled, and otherwise empty.
         peers: BTreeSet<ProcessId>,
     },
     /// The participant has committed. Forced before it acknowledges the commit.
@@ -41,16 +41,15 @@ pub enum Record {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The participant has aborted. The record is forced for a unilateral abort, and otherwise
-    /// lazy.
+    /// The participant has aborted. Forced for a unilateral abort, and otherwise written lazily.
     Aborted {
         /// The transaction.
         transaction: TransactionId,
     },
-    /// The participant forgets the outcomes below this id, and refuses unknown ids below it.
-    /// Written lazily.
+    /// The participant has raised its watermark. It forgets the outcomes of transactions with lower
+    /// ids, and refuses to begin such transactions. Written lazily.
     Retired {
-        /// The watermark.
+        /// The new watermark.
         below: TransactionId,
     },
 }
@@ -61,12 +60,11 @@ pub enum Record {
 pub struct Durable {
     /// The coordinator's last epoch, 0 if it never started.
     pub epoch: u64,
-    /// The committed transactions without an End record, and their participants.
+    /// The participants of each committed transaction that has no End record yet.
     pub committed: BTreeMap<TransactionId, BTreeSet<ProcessId>>,
-    /// The status of each transaction that a participant is prepared for, or has finished and not
-    /// retired.
+    /// The participant's prepared transactions, and the finished ones that it still remembers.
     pub statuses: BTreeMap<TransactionId, Status>,
-    /// The watermark, zero at first.
+    /// The id below which the participant forgets outcomes. It is initially zero.
     pub watermark: TransactionId,
 }
 

@@ -9,8 +9,8 @@ use auto_impl::auto_impl;
 /// The rules of two-phase commit, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The coordinator's epoch after a start, given the epoch `recovered` from disk. Each start
-    /// uses a new epoch, so that transaction ids are never reused after a crash.
+    /// The epoch that a starting coordinator uses, where `recovered` is the last epoch on its disk.
+    /// The epoch increases every time, so that transaction ids are never reused after a crash.
     fn epoch(&self, recovered: u64) -> u64 {
         recovered + 1
     }
@@ -42,9 +42,9 @@ pub trait Rules: Send + Sync {
         Decision::Abort
     }
 
-    /// The coordinator's answer to an inquiry about a transaction in this phase; `None` if it
-    /// cannot answer yet. A transaction that it does not know has aborted or will: *presumed abort*
-    /// (Mohan, Lindsay, Obermarck 1986, §3).
+    /// The coordinator's response to an inquiry, or `None` if it has not decided yet. `phase` is
+    /// `None` for a transaction that the coordinator does not know. Such a transaction is reported
+    /// as aborted (*presumed abort*; Mohan, Lindsay, Obermarck 1986, §3).
     fn answer(&self, phase: Option<Phase>) -> Option<Decision> {
         match phase {
             None => Some(Decision::Abort),
@@ -54,14 +54,14 @@ pub trait Rules: Send + Sync {
     }
 
     /// Whether the coordinator may forget a committed transaction. Every participant must have
-    /// acknowledged it, because a later inquiry would be answered with Abort (Mohan, Lindsay,
-    /// Obermarck 1986, §3).
+    /// acknowledged it, because the coordinator responds with Abort to any inquiry about a
+    /// forgotten transaction (Mohan, Lindsay, Obermarck 1986, §3).
     fn forgets(&self, unacknowledged: usize) -> bool {
         unacknowledged == 0
     }
 
-    /// The unilateral decision of a participant in doubt after a timeout. The default is `None`,
-    /// because the participant can only inquire, however many `peers` it has (Bernstein,
+    /// The unilateral decision of a participant in doubt after a timeout. The default is `None` for
+    /// any number of peers, because the coordinator may have decided either way (Bernstein,
     /// Hadzilacos, Goodman 1987, §7.4: the uncertainty period).
     fn in_doubt(&self, peers: usize) -> Option<Decision> {
         let _ = peers;
@@ -72,8 +72,8 @@ pub trait Rules: Send + Sync {
     /// Hadzilacos, Goodman 1987, §7.4, cooperative termination).
     ///
     /// A participant that has not voted aborts, and reports the abort. It also reports Abort for a
-    /// retired transaction. A commit is retired only after every participant has acknowledged it,
-    /// so the peer could not still be in doubt about one.
+    /// retired (forgotten) transaction. That is safe because a commit is retired only after every
+    /// participant has acknowledged it, so no peer can still be in doubt about it.
     fn answer_peer(&self, standing: Standing) -> Option<Decision> {
         match standing {
             Standing::Committed => Some(Decision::Commit),
@@ -84,10 +84,10 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// Whether a participant must keep the outcome of a commit that only other participants have
-    /// not acknowledged. It must under cooperative termination, because they may still ask it, and
-    /// [`Rules::answer_peer`] presumes abort. Otherwise a participant that is down would keep all
-    /// others from retiring any later transaction.
+    /// Whether a participant must remember a commit until all other participants have acknowledged
+    /// it too. Cooperative termination requires this, because [`Rules::answer_peer`] reports a
+    /// forgotten transaction as aborted. Without cooperative termination, participants do not wait,
+    /// so that one crashed participant cannot stop the others from forgetting old outcomes.
     fn keeps_for_peers(&self, is_cooperative: bool) -> bool {
         is_cooperative
     }
