@@ -21,13 +21,13 @@ pub const COORDINATOR: ProcessId = ProcessId(0);
 )]
 #[permute(no_ids)]
 pub struct TransactionId {
-    /// The coordinator's epoch, from 1. Each restart of the coordinator begins a new epoch.
+    /// The coordinator's epoch, starting at 1. Each restart of the coordinator begins a new epoch.
     pub epoch: u64,
-    /// The sequence number within the epoch, from 1.
+    /// The sequence number within the epoch, starting at 1.
     pub number: u64,
 }
 
-/// A participant's answer to Prepare.
+/// A participant's response to a `Prepare` message.
 #[derive(
     Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize,
 )]
@@ -51,7 +51,7 @@ pub enum Decision {
     Abort,
 }
 
-/// A request from the application to a process.
+/// A request from the application to a process. Each variant names the role that accepts it.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Request {
     /// Coordinator: allocate a new transaction id. Answered by [`Output::Begun`].
@@ -59,10 +59,12 @@ pub enum Request {
     /// Participant: start working on this transaction. Answered by [`Output::Working`].
     ///
     /// Submit this only with the transaction's first operation at the participant. If a crash loses
-    /// the work, submit it again only to redo all of the work. The participant keeps work that is
-    /// never prepared until it receives [`Request::Abort`] or [`Request::Abandon`].
+    /// the work, resubmit this request only if the application redoes all of that work. The
+    /// participant keeps unprepared work until it receives [`Request::Abort`] or
+    /// [`Request::Abandon`].
     Work(TransactionId),
-    /// Coordinator: the work is done everywhere; commit it. Answered by [`Output::Decided`].
+    /// Coordinator: try to commit the transaction, now that all participants have done their work.
+    /// Answered by [`Output::Decided`].
     Commit {
         /// The transaction.
         transaction: TransactionId,
@@ -74,9 +76,9 @@ pub enum Request {
     /// Either role: abort the transaction. A coordinator aborts an undecided transaction if the
     /// protocol still allows that. A participant aborts only if it is not yet prepared.
     Abort(TransactionId),
-    /// Either role: the application has not requested a commit, and promises that it never will.
-    /// Nobody will ask about the transaction, so the process forgets it without a record. Answered
-    /// by [`Output::Decided`] if the process works on it.
+    /// Either role: the application has not requested a commit, and promises that it never will. No
+    /// process will ask for the outcome, so the transaction is forgotten without a log record.
+    /// Answered by [`Output::Decided`] if the process is working on the transaction.
     Abandon(TransactionId),
 }
 
@@ -93,8 +95,8 @@ pub enum Output {
     /// Participant: the transaction is prepared. It must keep its locks until the participant
     /// learns the decision.
     Prepared(TransactionId),
-    /// Either role: the final outcome. A participant does not force an abort decision that it
-    /// receives. After a crash, it may therefore be in doubt until it receives the decision again.
+    /// Either role: the final outcome. A participant does not force a received abort decision to
+    /// disk. After a crash, it may therefore be in doubt until it receives the decision again.
     Decided(TransactionId, Decision),
     /// The request was refused and has no effect.
     Refused(TransactionId, Refusal),
@@ -103,11 +105,12 @@ pub enum Output {
 /// Why a request was refused.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The transaction is not known here: never begun, lost in a crash, or finished and forgotten.
+    /// This process does not know the transaction. It was never begun, was lost in a crash, or has
+    /// finished and been forgotten.
     Unknown,
     /// The process is prepared, so it can no longer abort unilaterally.
     Prepared,
-    /// The transaction is finished here.
+    /// The transaction has already finished at this process.
     Finished,
     /// The set of participants is empty, or contains a process that is not a participant.
     Participants,
@@ -122,7 +125,7 @@ pub enum ConfigurationError {
     /// The number of participants is zero.
     #[error("atomic commit needs at least 1 participant")]
     NoParticipants,
-    /// Process ids have 16 bits, and the coordinator uses one id.
+    /// There are over 65,535 participants. Process ids have 16 bits, and the coordinator uses one.
     #[error("atomic commit supports at most 65,535 participants")]
     TooManyParticipants,
 }

@@ -2,9 +2,9 @@
 //!
 //! A *window* limits the number of concurrent requests, and a *round* is one full window of
 //! responses. The window grows by half with each round of timely responses, and shrinks by half
-//! with each round of late ones. A response is late if it takes much longer than the unloaded
-//! latency, which depends on the network and the disk. That latency is measured as an average,
-//! because some requests need no round trip, and a minimum would make all others seem late.
+//! with each round of late ones. A response is late if it takes much longer than the latency
+//! without load, which depends on the network and the disk. That baseline is an average rather than
+//! a minimum, because some requests need no round trip and would make all others seem late.
 
 use std::time::{Duration, Instant};
 
@@ -12,12 +12,12 @@ use metrics::counter;
 
 use crate::environment::{Milestone, Tunable, now, reach};
 
-/// The fewest responses in one measurement of the latency.
+/// The minimum number of responses that one latency measurement averages.
 const SAMPLE_MIN: u32 = 16;
-/// The longest time for which a measurement waits for the slower responses of a round.
+/// The upper limit on how long a measurement is extended to include a round's slower responses.
 const SAMPLE_WAIT_MAX: Duration = Duration::from_secs(1);
-/// The tolerated multiple of the unloaded latency. Group commit alone can double the latency, and
-/// some requests take more rounds than others.
+/// A timely response may take this many times the latency without load. Group commit alone can
+/// double the latency, and some requests need more round trips than others.
 const TOLERANCE: u32 = 3;
 
 /// The bounds of a [`Window`].
@@ -41,8 +41,8 @@ pub(crate) static ACCEPTED: Bounds = Bounds {
     absorbs_bursts: true,
 };
 
-/// Limits the requests submitted to a protocol that has a timer for each request, so that they
-/// finish before the timers cause retransmissions.
+/// Limits the requests in progress in a protocol that has a retransmission timer for each request,
+/// so that requests finish before their timers fire.
 pub(crate) static STARTED: Bounds = Bounds {
     least: Tunable::new("fewest started requests", 1, 1 << 5),
     most: Tunable::new("most started requests", 1, 1 << 12),
@@ -53,7 +53,7 @@ pub(crate) static STARTED: Bounds = Bounds {
 #[derive(Debug)]
 pub(crate) struct Window {
     bounds: &'static Bounds,
-    /// The limit in units of half a request, because each response changes it by at most one half.
+    /// Twice the limit, so that each response can adjust the limit by half a request.
     halves: usize,
     /// The estimated latency without load: the lowest average so far. It is raised when the network
     /// or the disk proves slower.
@@ -69,7 +69,7 @@ struct Sample {
     count: u32,
 }
 
-/// When a request entered a window, and how many others were there.
+/// The time at which a request entered a window, and the number of requests already in it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arrival {
     pub(crate) since: Instant,
@@ -82,7 +82,7 @@ impl Arrival {
         Self { since, others }
     }
 
-    /// Moves the arrival time forward to `since`, if it is earlier.
+    /// Sets the arrival time to the later of its current value and `since`.
     pub(crate) fn not_before(self, since: Instant) -> Self {
         let since = self.since.max(since);
         Self { since, ..self }
@@ -103,12 +103,12 @@ impl Window {
         }
     }
 
-    /// The most concurrent requests.
+    /// The current limit on concurrent requests.
     pub(crate) fn limit(&self) -> usize {
         self.halves / 2
     }
 
-    /// Whether the window admits another request while `requests` are in it.
+    /// Whether the window admits another request. `requests` is the number already in progress.
     pub(crate) fn has_room(&self, requests: usize) -> bool {
         requests < self.limit()
     }
@@ -138,8 +138,8 @@ impl Window {
     }
 
     fn measure(&mut self, now: Instant, latency: Duration, was_alone: bool) {
-        // Wait for the slower responses of a round, except in the first measurement, when the
-        // duration of a round is still unknown.
+        // Extend the measurement so that it includes a round's slower responses. The first
+        // measurement is not extended, because the duration of a round is still unknown.
         let wait = match self.unloaded {
             Duration::MAX => Duration::ZERO,
             _ => self.timely().min(SAMPLE_WAIT_MAX),
@@ -156,7 +156,8 @@ impl Window {
             self.sample = None;
         }
         if was_alone {
-            // If the latency has jumped, the faster responses in the sample would undo the rise.
+            // This request entered an empty window, so it shows the latency without load. If that
+            // has jumped, discard the sample, whose older responses would lower the estimate again.
             let delay_max = self.bounds.delay_max;
             self.sample
                 .take_if(|it| latency > it.sum / it.count * TOLERANCE + delay_max);

@@ -21,16 +21,16 @@ use crate::compatibility::{CONTROL, NAME};
 use crate::environment::{Halves, Reader, Stream, Writer, now, rarely, timeout};
 use crate::tls::{Authenticated, Principal, Tls, explain};
 
-/// The size, in bytes, above which the progress of a frame is reported. Only messages with entries
-/// or values are that long.
+/// The receiver reports its progress while it reads a frame of more than this many bytes. Only
+/// messages that carry log entries or values are that long.
 const LONG: usize = 1 << 10;
-/// The least time between two reports of a frame's progress. It is well below any election timeout.
+/// The minimum time between two progress reports. It is well below any election timeout.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Called periodically with the received prefix of a long frame, while the frame keeps arriving.
+/// A callback that runs periodically while a long frame arrives, with the bytes received so far.
 pub(super) type OnProgress<'a> = dyn Fn(&[u8]) + Sync + 'a;
 
-/// A frame of another node.
+/// A frame received from a peer.
 pub(super) enum Frame<'a> {
     Message(&'a [u8]),
     Control(Control),
@@ -57,7 +57,7 @@ pub struct Receiver {
     stream: BufReader<Box<dyn Reader>>,
     /// The maximum size of an incoming frame, in bytes.
     frame_max: usize,
-    /// The last frame.
+    /// The read buffer, which holds the most recently received frame.
     frame: Vec<u8>,
     /// The other side's certificate, or `None` for plain text.
     other: Option<Arc<Authenticated>>,
@@ -88,7 +88,8 @@ impl Connection {
         Self::dial_with_tls(address, hello, settings, None).await
     }
 
-    /// Like [`Connection::dial`]. With `tls`, the certificate must name the node that responds.
+    /// Like [`Connection::dial`], but with optional TLS. Over TLS, the listener's certificate must
+    /// belong to the node that its hello names.
     ///
     /// # Errors
     ///
@@ -121,15 +122,15 @@ impl Connection {
                 hello.check(&found)?;
                 Ok(Self::new(found, (receiver, sender), settings))
             };
-            // Translate TLS errors here too. In TLS 1.3, the dialling side learns that its
-            // certificate was refused only after it has finished its part of the handshake.
+            // TLS errors can also occur while reading the response, so translate them here. In TLS
+            // 1.3, a client learns only after the handshake that its certificate was refused.
             within(settings.hello_timeout, dial).await.map_err(explain)
         })
     }
 
-    /// Exchanges hellos as the listening side. `check` must [compare](Hello::check) the hellos. It
-    /// returns this side's hello, or an error that is sent as the reason for refusing the
-    /// connection.
+    /// Exchanges hellos as the listening side. `check` must [validate](Hello::check) the received
+    /// hello, and return the hello to respond with. If `check` fails, the connection is refused,
+    /// and the error is sent to the other side.
     pub(super) async fn answer(
         stream: Stream,
         settings: &TransportSettings,
@@ -203,7 +204,7 @@ impl Connection {
     }
 }
 
-/// Checks that a hello which names a node comes from the holder of that node's certificate.
+/// With TLS, checks that a sender who claims to be a node has presented that node's certificate.
 fn check_speaker(hello: &Hello, principal: Option<&Principal>) -> Result<(), Error> {
     match hello.speaker.node().zip(principal) {
         Some((node, found)) if *found != Principal::Node(node) => Err(Error::denied(format_args!(
@@ -220,7 +221,7 @@ impl Receiver {
         self.other.as_ref().map(|other| &other.principal)
     }
 
-    /// Waits until the other side's certificate would be refused in a new handshake.
+    /// Waits until the other side's certificate becomes invalid. Never completes without TLS.
     pub(super) fn until_invalid(&self) -> impl Future<Output = Error> + use<> {
         let other = self.other.clone();
         async move {
@@ -253,7 +254,7 @@ impl Receiver {
         decode(self.body(length, on_progress).await?).map(Some)
     }
 
-    /// Like [`Receiver::next`], for the first frame of a peer.
+    /// Receives the first frame that a peer sends after its hello: a greeting or a message.
     pub(super) async fn opening<G: DeserializeOwned>(
         &mut self,
     ) -> Result<Option<Opening<G>>, Error> {
@@ -264,9 +265,9 @@ impl Receiver {
         self.next_with(decode, &|_| ()).await
     }
 
-    /// Reads a client's next request. A long request must arrive within `time` plus its
-    /// transmission time on the slowest supported link. Its length is charged to the clients'
-    /// memory budget, and the caller must release that charge.
+    /// Reads a client's next request. The timeout for a long request is `time` plus its
+    /// transmission time on the slowest supported link. A long request is also charged to the
+    /// clients' memory budget, and the caller must release that charge.
     pub(super) async fn request(
         &mut self,
         client: &Outbox,
@@ -322,12 +323,12 @@ impl Receiver {
         Ok(&self.frame)
     }
 
-    /// Waits until a frame begins or the stream ends. Returns whether it has ended.
+    /// Waits until a frame begins or the stream ends. Returns `true` if the stream has ended.
     pub(super) async fn has_ended(&mut self) -> Result<bool, Error> {
         match self.stream.fill_buf().await {
             Ok(bytes) => Ok(bytes.is_empty()),
-            // Treat a missing TLS `close_notify` alert as a normal end. Frames have lengths, so a
-            // truncated frame is detected without it.
+            // Treat a missing TLS `close_notify` alert as a normal end of the stream. The alert
+            // guards against truncation, but the length prefix already reveals a truncated frame.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(true),
             Err(error) => Err(error.into()),
         }
@@ -351,8 +352,8 @@ impl Receiver {
     }
 }
 
-/// Reads `length` bytes into `frame`. The announced length is untrusted, so the buffer grows only
-/// as bytes arrive. `grows` is called with the old and the new capacity.
+/// Reads `length` bytes into `frame`. The length is untrusted, so the buffer grows only as bytes
+/// arrive. Before each reallocation, calls `grows` with the old and the new capacity.
 async fn read_body(
     stream: &mut BufReader<Box<dyn Reader>>,
     frame: &mut Vec<u8>,
@@ -390,7 +391,7 @@ impl Sender {
         self.0.flush().await
     }
 
-    /// Sends a greeting, which [`NAME`] distinguishes from a message.
+    /// Sends a greeting, prefixed with [`NAME`] so that the peer can tell it from a message.
     pub(super) async fn greet(&mut self, greeting: &impl Serialize) -> Result<(), Error> {
         let name = <[u8; NAME.len()]>::try_from(NAME).expect("the lengths are equal");
         let mut bytes = Vec::new();

@@ -1,8 +1,9 @@
 //! Control frames, which the transports of two nodes exchange between protocol messages.
 //!
-//! A control frame is the length [`CONTROL`], followed by an ordinary frame. The dialling side
-//! sends an offer after the hello. An older release closes the connection, because the frame seems
-//! too long, and is dialled again without an offer.
+//! A control frame is an ordinary frame preceded by [`CONTROL`], a reserved value of the length
+//! prefix. After the hello, the dialling side offers to use control frames. An older release
+//! mistakes the offer for an oversized frame and closes the connection. The dialling side then
+//! reconnects without making the offer.
 //!
 //! The offer covers all wire extensions, which the code calls *additions*: control frames, and the
 //! messages that Multi-Paxos gained in 0.1.2.
@@ -29,7 +30,7 @@ pub(super) enum Control {
     /// The sender supports the wire extensions up to this version. The listener responds with its
     /// own version.
     Offer(u16),
-    /// Requests an echo of this number.
+    /// Asks the receiver to respond with an `Echo` that carries this number.
     Mark(u64),
     /// Confirms that the sender has read all frames before the mark with this number. The echo is
     /// queued behind the sender's earlier messages.
@@ -39,7 +40,7 @@ pub(super) enum Control {
 }
 
 impl Control {
-    /// Appends the frame to these bytes.
+    /// Encodes this control frame, and appends it to `bytes`.
     pub(super) fn put(self, bytes: &mut Vec<u8>) {
         bytes.extend(CONTROL.to_le_bytes());
         let put: Result<(), Error> = frame::put(bytes, &self, usize::MAX);

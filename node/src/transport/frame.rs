@@ -8,7 +8,7 @@ use super::Error;
 /// The size of the length prefix, in bytes.
 const HEAD: usize = size_of::<u32>();
 
-/// Appends a value's frame to `bytes`. On an error, `bytes` is unchanged.
+/// Encodes `value` as a frame, and appends it to `bytes`. On an error, `bytes` is unchanged.
 pub(super) fn put(
     bytes: &mut Vec<u8>,
     value: &impl Serialize,

@@ -20,8 +20,8 @@ pub struct Hello {
     pub protocol: String,
     /// The sender.
     pub speaker: Speaker,
-    /// The incarnations of the nodes' stores, as far as the speaker knows them. A client knows
-    /// none.
+    /// The unique id (incarnation) of each node's store, as far as the sender knows them. Comparing
+    /// these ids detects a replaced disk.
     pub disks: Disks,
 }
 
@@ -32,7 +32,8 @@ pub enum Speaker {
     Node(ProcessId),
     /// A client.
     Client,
-    /// A new node, which does not run yet: it is being [introduced](super::introduce).
+    /// A new node that is not running yet, because it is still being
+    /// [introduced](super::introduce).
     NewNode(ProcessId),
     /// A client that requests the node's status. Operators have separate connection slots.
     Operator,
@@ -48,16 +49,16 @@ impl Speaker {
     }
 }
 
-/// The listener's answer to a hello: its own, or the reason why it refuses.
+/// The listener's response to a hello: its own hello, or its reason for refusing the connection.
 pub(super) type Answer = Result<Hello, String>;
 
 impl Hello {
-    /// Checks that both sides agree on the cluster's name, protocol and size, and on each node's
-    /// store.
+    /// Checks that this hello and the received one, `found`, agree on the cluster's name, protocol
+    /// and size, and on the id of each node's store.
     ///
     /// # Errors
     ///
-    /// The first mismatch.
+    /// If the hellos disagree. The error describes the first mismatch.
     pub fn check(&self, found: &Self) -> Result<(), Error> {
         if found.cluster != self.cluster {
             return Err(Error::OtherCluster {
@@ -94,7 +95,7 @@ impl Hello {
         disks.is_some_and(|(here, there)| here != there)
     }
 
-    /// Adds the flag by which clients recognise a node that supports membership changes.
+    /// Adds a dummy entry to `disks` to tell clients that this node supports membership changes.
     pub(super) fn with_rosters(mut self) -> Self {
         self.disks
             .insert(HAS_ROSTERS, Incarnation::new(String::new()));
@@ -105,7 +106,7 @@ impl Hello {
         self.disks.contains_key(&HAS_ROSTERS)
     }
 
-    /// The number of nodes, if the speaker is a running node that knows their disks.
+    /// The cluster size that `disks` implies. `None` unless a running node sent a non-empty map.
     fn cluster_size(&self) -> Option<usize> {
         let is_known = matches!(self.speaker, Speaker::Node(_)) && !self.disks.is_empty();
         is_known.then_some(self.disks.len())
@@ -124,7 +125,7 @@ pub(super) fn first(value: &impl Serialize) -> Result<Vec<u8>, Error> {
     }
 }
 
-/// Decodes the first frame of a connection. Fails if it has another wire version.
+/// Decodes the first frame of a connection. Fails if the sender uses a different wire version.
 pub(super) fn read<T: serde::de::DeserializeOwned>(frame: &[u8]) -> Result<T, Error> {
     let rest = frame.strip_prefix(NAME).ok_or(Error::Foreign)?;
     let (version, encoded) = rest.split_first_chunk().ok_or(Error::Foreign)?;

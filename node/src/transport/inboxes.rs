@@ -1,5 +1,5 @@
-//! The channels from a transport to its node. Only this module depends on the protocol's types, so
-//! the rest of the transport is compiled once.
+//! The channels from a transport to its node. Decoding into the protocol's types happens here, so
+//! the rest of the transport need not be generic, and is compiled only once.
 
 use std::future::{Ready, ready};
 
@@ -27,13 +27,14 @@ pub struct Inboxes<Message, Request> {
 /// closed.
 pub(super) type Delivery<'a> = Either<Ready<bool>, BoxFuture<'a, bool>>;
 
-/// [`Inboxes`] that decode frames. Each method fails if its frame is malformed.
+/// Type-erased [`Inboxes`] that accept encoded frames. An error means that the frame is malformed.
 pub(crate) trait Recipient: Send + Sync {
     fn check_message(&self, frame: &[u8]) -> Result<(), Error>;
 
     fn deliver_message(&self, from: ProcessId, frame: &[u8]) -> Result<Delivery<'_>, Error>;
 
-    /// Delivers the keep-alive of a message that begins with these bytes, if the inbox has room.
+    /// Delivers a keep-alive derived from `head`, the first bytes of a message that is still
+    /// arriving. Does nothing if the inbox is full.
     fn deliver_keep_alive(&self, from: ProcessId, head: &[u8]);
 
     fn deliver_request(&self, from: ReplyTo, frame: &[u8]) -> Result<Delivery<'_>, Error>;
@@ -63,7 +64,7 @@ where
 
     fn deliver_keep_alive(&self, from: ProcessId, head: &[u8]) {
         if let Some(message) = self.keep_alive.and_then(|keep_alive| keep_alive(head)) {
-            // Dropping a keep-alive is harmless, because further bytes produce another.
+            // A dropped keep-alive is harmless, because another follows as more bytes arrive.
             let _ = self.inboxes.messages.try_send((from, message));
         }
     }

@@ -1,5 +1,5 @@
-//! Bootstrapping: a new cluster starts only when all nodes know the incarnations of each other's
-//! stores (their *disks*).
+//! Bootstrapping: a new cluster starts only when all nodes know each other's *disks*. Here, a disk
+//! means the unique id (incarnation) of a node's store.
 //!
 //! A node whose disk was replaced has lost the writes that it acknowledged, but still has the same
 //! id. Every peer must be able to detect the replacement. Otherwise the node and the unaware peers
@@ -35,21 +35,21 @@ use crate::environment::{Accept, sleep};
 use crate::storage::Disks;
 use crate::tls::Principal;
 
-/// The disks that a new node knows.
+/// A new node's progress in exchanging disk ids with its peers.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Introduction {
-    /// The number of the cluster's nodes.
+    /// The number of nodes in the cluster.
     nodes: usize,
     /// This node's disk, and the disks of the peers that have accepted it.
     disks: Disks,
     /// The other nodes that know all disks.
     informed: BTreeSet<ProcessId>,
-    /// Whether another node runs already.
+    /// Whether some peer is already running.
     is_joined: bool,
 }
 
 impl Introduction {
-    /// A new node that knows its own disk, in a cluster of this many nodes.
+    /// Creates the initial state. `own` holds only this node's disk. `nodes` is the cluster size.
     pub fn new(own: Disks, nodes: usize) -> Self {
         Self {
             nodes,
@@ -83,8 +83,8 @@ impl Introduction {
 }
 
 /// Introduces a new node to its peers, and responds to their introductions on `listener`. `hello`
-/// must contain the node's own disk. Returns the disks of all nodes, after `keep` has made them
-/// durable.
+/// must contain the node's own disk. Returns the disks of all nodes, after passing them to `keep`,
+/// which must store them durably.
 ///
 /// # Errors
 ///
@@ -148,7 +148,7 @@ pub(crate) async fn introduce_with<E>(
     }
 }
 
-/// Dials a peer. Returns its answer.
+/// Dials a peer, checks its id and settings, and returns its hello.
 async fn meet(
     peer: ProcessId,
     address: &Address,

@@ -6,18 +6,18 @@ use std::time::{Duration, Instant};
 use super::lock;
 use crate::environment::{elapsed, now};
 
-/// The shortest time between two lines.
+/// The minimum time between two log lines.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Allows one line a second.
+/// A rate limiter that allows one log line per second.
 #[derive(Debug, Default)]
 pub(super) struct Limit(Mutex<Last>);
 
 #[derive(Debug, Default)]
 struct Last {
-    /// The time of the last line.
+    /// When the last line was logged.
     logged: Option<Instant>,
-    /// The number of events since then.
+    /// The number of events suppressed since the last line.
     unlogged: u64,
 }
 

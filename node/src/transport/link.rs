@@ -40,7 +40,8 @@ impl Link {
         }
     }
 
-    /// Sends the contents of the outbox, forever. `member` is `None` if the members are fixed.
+    /// Sends the outbox's frames forever, and reconnects with back-off after each failure. `member`
+    /// is `None` if the cluster's membership is fixed.
     pub(super) async fn keep_up(&self, address: &Address, member: Option<(&Peers, &Route)>) {
         let peer = self.peer.0;
         let mut wait = self.settings.redial_min;
@@ -73,9 +74,9 @@ impl Link {
         }
     }
 
-    /// Connects to the peer, and also returns whether it has accepted the wire extensions. An older
-    /// release closes the connection on an unknown frame, but so does a peer that happens to
-    /// restart. The peer therefore counts as older only if a second attempt ends in the same way.
+    /// Connects to the peer. The returned flag is `true` if the peer accepted the wire extensions.
+    /// An older release closes the connection when it receives an unknown frame, but a restart of
+    /// the peer looks the same. The peer therefore counts as older only if this happens twice.
     async fn negotiate(
         &self,
         address: &Address,
@@ -130,7 +131,7 @@ impl Link {
         }
     }
 
-    /// Sends until the connection breaks, or the peer's program is no longer supported.
+    /// Sends frames until the connection breaks, or the peer's release becomes unsupported.
     async fn send(
         &self,
         connection: Connection,
@@ -164,14 +165,14 @@ impl Link {
         }
         let program = peers.admit(self.peer, greeting)?;
         if !peers.keeps(route) {
-            // The peer's roster has changed the route, so `follow` cancels this attempt and dials
-            // again.
+            // The roster just adopted from the peer has a new address for one end. Wait for
+            // `follow` to notice that, cancel this attempt and dial again.
             return pending().await;
         }
         Ok((connection, program))
     }
 
-    /// Dials a fixed peer, and compares settings.
+    /// Dials a peer in a cluster with fixed membership, and checks that their settings agree.
     async fn compare(&self, address: &Address, agreement: &Agreement) -> Connected {
         let mut connection = self.dial(address).await?;
         let Some(other) = connection

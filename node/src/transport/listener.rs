@@ -33,11 +33,11 @@ use quorate::protocol::ProcessId;
 
 /// The pause after a failed `accept` or `bind`, for example for lack of file descriptors.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
-/// The most inbound connections from one peer. A further connection evicts the oldest, which the
-/// peer has abandoned.
+/// The maximum number of inbound connections from one peer. Above the limit, the oldest is evicted,
+/// because a peer uses only its newest connection.
 pub(super) const OF_PEER_MAX: Tunable = Tunable::new("connections of a peer", 2, 4);
-/// The most operator connections. A further one evicts the oldest connection of the identity that
-/// holds the most.
+/// The maximum number of operator connections. Above the limit, the TLS identity with the most
+/// connections loses its oldest one.
 pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators", 1, 16);
 /// The number of TLS handshakes that the listener starts before it yields to established
 /// connections.
@@ -97,7 +97,7 @@ async fn bind_when_moved(peers: &Peers, bound: &Address) -> (Listener, Address) 
     }
 }
 
-/// Waits for the next connection that the system can accept.
+/// Accepts the next connection. After an error, logs it, pauses and retries.
 pub(super) async fn accept(listener: &dyn Accept, failures: &Limit) -> (Stream, SocketAddr) {
     loop {
         match poll_fn(|context| listener.poll_accept(context)).await {
@@ -112,10 +112,11 @@ pub(super) async fn accept(listener: &dyn Accept, failures: &Limit) -> (Stream, 
     }
 }
 
-/// A client's slot among all clients, and its slot within its identity's share.
+/// A client connection's permits: one for the overall limit and, with TLS, one for the limit per
+/// identity.
 type ClientSlot = (OwnedSemaphorePermit, Option<OwnedSemaphorePermit>);
 
-/// The peers that a node accepts, and the channels for their messages and for clients' requests.
+/// The state shared by the tasks that accept and serve inbound connections.
 pub(super) struct Reception {
     pub(super) hello: Hello,
     /// The connections from each peer. They use no client slots. If the members can change, the map
@@ -181,7 +182,7 @@ impl Reception {
         token
     }
 
-    /// Gives a connection a slot, and counts the connection that it displaces as refused.
+    /// Adds a connection to `slots`. If that evicts another, counts the evicted one as refused.
     fn keep<S: Eq + Hash>(
         &self,
         slots: &mut Slots<S>,
@@ -230,7 +231,7 @@ impl Reception {
         }
     }
 
-    /// Logs the end of a connection.
+    /// Logs the end of a connection. Any error other than a network error counts as a refusal.
     fn end(&self, from: SocketAddr, how: Result<(), Error>) {
         match how {
             Ok(()) => tracing::debug!(%from, "connection ended"),
@@ -256,8 +257,8 @@ impl Reception {
                     let free = self.client_slot(principal)?;
                     place.set(free).map_err(|_| Error::Closed)?;
                 } else if let Some(time) = self.checks.stall.hung_for() {
-                    // A hung disk is reported as a refusal, because the released status formats
-                    // have no field for it.
+                    // Report the hung disk by refusing the operator's connection, because the
+                    // status formats of existing releases have no field for it.
                     let seconds = time.as_secs();
                     return Err(Error::HungDisk { seconds });
                 }
@@ -299,7 +300,7 @@ impl Reception {
                 });
                 self.keep(&mut lock(&self.peers[&peer]), (), from, task);
             }
-            // A new node compares hellos and settings, and sends no messages.
+            // A new node connects only to compare hellos and settings. It sends no messages.
             Speaker::NewNode(peer) => {
                 if let Some(agreement) = &self.checks.agreement {
                     let compared = agreement.respond(peer, &mut receiver, &mut sender);
@@ -320,8 +321,8 @@ impl Reception {
         }
     }
 
-    /// Compares hellos. If a running peer knows a different store for this node, also records that
-    /// contradiction, which may stop the node.
+    /// Validates a received hello. If a running peer expects this node to have a different store,
+    /// also records that conflict, which may stop this node.
     fn check_hello(&self, found: &Hello) -> Result<(), Error> {
         self.hello.check(found).inspect_err(|error| {
             if let (Some(peers), Speaker::Node(peer)) = (&self.checks.members, found.speaker)
@@ -405,8 +406,8 @@ impl Reception {
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        // Progress counts only while the outbound connection is open too. The kernel keeps sending
-        // a dead process's buffers, so arriving bytes do not prove that the peer is alive.
+        // Deliver keep-alives only while the outbound connection is open too. Arriving bytes alone
+        // do not prove that the peer is alive, because its kernel drains the buffers after it dies.
         let on_progress = |head: &[u8]| {
             if self.outboxes[&from].is_open() {
                 self.inboxes.deliver_keep_alive(from, head);
@@ -428,8 +429,8 @@ impl Reception {
                     None => return Ok(()),
                 },
             };
-            // A peer that begins without an offer is an older release, and sends no reports. The
-            // handshake alone does not show that, because the peer may have abandoned it.
+            // A peer that sends a message before any offer runs an older release, so forget its
+            // last disk report. A connection that ends without a message is no such evidence.
             if std::mem::take(&mut is_first) {
                 self.on_disk_report(from, opened, None);
             }
@@ -495,9 +496,9 @@ impl Reception {
         }
     }
 
-    /// Waits until the inbox can take a request of this length, and then releases the request's
-    /// share of the memory budget. The wait depends only on the node, so a slow client cannot
-    /// prolong it.
+    /// Waits until the inbox has space for a request of `length` bytes, and then stops charging the
+    /// request to the clients' memory budget. The request has fully arrived by now, so a slow
+    /// client cannot hold up the inbox.
     async fn admit(&self, outbox: &Arc<Outbox>, length: usize) -> ReplyTo {
         let mut bytes = None;
         if length > FREE.get() {

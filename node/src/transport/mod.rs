@@ -1,4 +1,4 @@
-//! Transport: messages between the nodes of a cluster, and requests of their clients, over TCP.
+//! The TCP transport, which carries messages between nodes and requests from clients.
 //!
 //! A [`Transport`] listens for peers and clients, and dials each peer. A message travels on the
 //! connection that its sender dialled. The protocols tolerate message loss, so each [`Outbox`] is
@@ -9,8 +9,8 @@
 //!
 //! **Without TLS, messages are not authenticated.** The transport validates the lengths of frames.
 //! The protocols reject numbers above 2^62, and a message can raise a term or ballot by at most
-//! 2^32, so one forged message cannot exhaust them. A plausible forgery can still change a value or
-//! hide later writes.
+//! 2^32, so one forged message cannot use up all terms or ballots. A plausible forgery can still
+//! change a value or hide later writes.
 //!
 //! # On the wire
 //!
@@ -25,9 +25,9 @@
 //! A live TCP connection loses nothing, so a late response does not imply loss, and a partly
 //! received message shows that its sender is active.
 //!
-//! - While a long message of Raft or Multi-Paxos arrives, the transport decodes its first bytes,
-//!   and delivers its *keep-alive* to the process every 20 ms. This prevents needless elections. It
-//!   does so only while the node's own connection to that peer is open.
+//! - While a long Raft or Multi-Paxos message is arriving, the transport derives a short
+//!   *keep-alive* message from its first bytes, and delivers that every 20 ms to prevent needless
+//!   elections. Keep-alives are delivered only while the outbound connection to that peer is open.
 //! - Raft and Multi-Paxos resend the chunks of a snapshot only after a probe shows that they were
 //!   lost.
 //! - The other built-in services rely on the transport to [drop
@@ -109,16 +109,17 @@ pub struct TransportSettings {
     pub frame_max: usize,
     /// The size of a connection's send queue, in bytes, at which further frames are dropped.
     pub outbox_max: usize,
-    /// The most client connections. Further ones are refused. Peers and operators have separate
-    /// slots. With TLS, one identity may hold a quarter of the client slots.
+    /// The maximum number of client connections. Further ones are refused. Peers and operators do
+    /// not count. With TLS, one identity may use at most a quarter of this limit.
     pub connections_max: usize,
-    /// The most connections with an unfinished handshake. A further one evicts the oldest
-    /// connection of the host that holds the most, so idle callers cannot lock others out.
+    /// The maximum number of connections with an unfinished handshake. Above the limit, the host
+    /// with the most of them loses its oldest one, so idle callers cannot lock others out.
     pub greetings_max: usize,
-    /// The memory for long requests and unread responses of all clients, in bytes. A quarter is for
-    /// requests in the inbox. When the rest is full, the slowest connection is closed.
+    /// The memory budget for all clients' long requests and unread responses, in bytes. A quarter
+    /// is reserved for requests in the inbox. When the rest is used up, the slowest client is
+    /// disconnected.
     pub clients_bytes_max: usize,
-    /// The time without requests after which a client's connection is closed.
+    /// How long a client may go without sending a request before its connection is closed.
     pub idle_max: Duration,
     /// The timeout for connecting and exchanging [`Hello`]s.
     pub hello_timeout: Duration,
@@ -148,8 +149,8 @@ impl Default for TransportSettings {
 }
 
 impl TransportSettings {
-    /// Lowers the limits on client connections and handshakes, so that a node with `peers` peers
-    /// stays within `files` file descriptors.
+    /// Lowers the limits on client connections and handshakes, so that the node needs at most
+    /// `files` file descriptors. `peers` is the number of other nodes.
     #[must_use]
     pub fn within_files(self, files: usize, peers: usize) -> Self {
         /// File descriptors for the store, the runtime, logging and metrics, with some to spare.
@@ -207,14 +208,14 @@ pub struct Counters {
 /// What a node checks about the other side of a connection, beyond its hello.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Checks {
-    /// The node's view of the members, or `None` if they are fixed.
+    /// The node's view of the members, or `None` if the membership is fixed.
     pub(crate) members: Option<Peers>,
     pub(crate) tls: Option<Tls>,
     /// The settings to compare with each peer. They are used only if the members are fixed.
     pub(crate) agreement: Option<Agreement>,
     pub(crate) features: Features,
-    /// Detects a hung disk. The node then refuses operator connections, and gives the hung disk as
-    /// the reason.
+    /// Detects a hung disk. While the disk hangs, the node refuses operator connections with an
+    /// error that says so.
     pub(crate) stall: Stall,
 }
 
@@ -258,7 +259,8 @@ impl Transport {
         )
     }
 
-    /// Like [`Transport::start`]. If `checks` has members, their roster replaces the `fixed` peers.
+    /// Like [`Transport::start`]. If `checks.members` is set, the peers come from its roster, and
+    /// `fixed` is ignored.
     pub(crate) fn start_with(
         hello: &Hello,
         listener: Listener,
@@ -335,7 +337,7 @@ impl Transport {
         self.send_with(to, message, Urgency::Now, None);
     }
 
-    /// Whether the connection to a peer may carry messages that were added after the first release.
+    /// Whether the peer has accepted the wire extensions, and so understands the newer messages.
     pub(crate) fn has_additions(&self, to: ProcessId) -> bool {
         self.outboxes.get(&to).is_some_and(|it| it.has_additions())
     }
@@ -390,7 +392,7 @@ impl Transport {
         levels.empty("bytes in the inbox", taken);
     }
 
-    /// The counters so far.
+    /// Returns the message and connection counters.
     pub fn counters(&self) -> &Counters {
         &self.counters
     }

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use super::control::{Control, Report};
 use super::{Outbox, lock};
 
-/// The known state of a node's peers. Older releases send no reports.
+/// The peers' connectivity and reported disk space. Peers on older releases send no reports.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Reports {
     /// The peers to which the node has a connection.
@@ -23,12 +23,12 @@ pub(crate) struct Reports {
     pub(crate) in_need: ProcessSet,
 }
 
-/// The reports, which a service shares with its transport.
+/// The disk space reports of this node and its peers, shared between a service and its transport.
 #[derive(Debug, Default)]
 pub(crate) struct Neighbours {
     own: watch::Sender<Report>,
     reports: Mutex<Reports>,
-    /// When the connection that delivered each peer's current report was opened.
+    /// For each peer, the opening time of the connection that delivered its current report.
     sources: Mutex<BTreeMap<ProcessId, Instant>>,
 }
 
@@ -46,8 +46,9 @@ impl Neighbours {
         set(&mut lock(&self.reports).connected, peer, is_open);
     }
 
-    /// Records a peer's report, or forgets its previous one if `report` is `None`. Ignores a
-    /// connection that was `opened` before that of the current report, because its data is stale.
+    /// Records a peer's report, or forgets its previous one if `report` is `None`. `opened` is when
+    /// the delivering connection was opened. The report is ignored as stale if a newer connection
+    /// has already delivered one.
     pub(super) fn on_report(&self, peer: ProcessId, opened: Instant, report: Option<Report>) {
         let sources = &mut *lock(&self.sources);
         if sources.get(&peer).is_some_and(|latest| opened < *latest) {
@@ -68,7 +69,7 @@ impl Neighbours {
         );
     }
 
-    /// Sends the state of this node's disk, and then each change, forever.
+    /// Sends this node's report now, and again whenever it changes. Never returns.
     pub(super) async fn keep_informed(&self, outbox: &Outbox) {
         let mut changes = self.own.subscribe();
         loop {

@@ -20,7 +20,7 @@ const CAPACITY_MAX: Tunable = Tunable::new("bytes in an idle outbox", 0, 1 << 20
 /// Appends a frame to the buffer. On an error, the buffer is unchanged.
 type Encode<'a> = dyn Fn(&mut Vec<u8>) -> Result<(), Error> + 'a;
 
-/// The frames that wait to be sent by one connection. Adding a frame never waits for the network.
+/// A connection's queue of outgoing frames. Adding a frame never waits for the network.
 #[derive(Debug)]
 pub struct Outbox {
     waiting: Mutex<Queue>,
@@ -30,7 +30,7 @@ pub struct Outbox {
     /// The connection's share of the memory budget, if the other side is a client.
     share: Option<Share>,
     evicted: Notify,
-    /// The client, if it has connected with TLS.
+    /// The client's authenticated identity, if it has connected with TLS.
     pub(super) principal: Option<Principal>,
 }
 
@@ -49,8 +49,8 @@ struct Queue {
 }
 
 impl Queue {
-    /// Replaces the frame at offset `begin` with a mark, if it repeats a frame that may still be in
-    /// flight.
+    /// Drops the last frame, which starts at offset `begin`, if an earlier copy may still be in
+    /// flight. Queues a `Control::Mark` instead, to find out when that copy has arrived.
     fn drop_repeat(&mut self, begin: usize, position: Option<u64>) {
         let (true, Some(repeats)) = (self.has_additions, &mut self.repeats) else {
             return;
@@ -59,8 +59,8 @@ impl Queue {
         let hash = || Identity::Hash(XxHash3_64::oneshot(frame));
         if !repeats.admit(position.map_or_else(hash, Identity::Position), frame.len()) {
             self.frames.truncate(begin);
-            // One mark is enough for all queued frames. The next write to the socket may carry a
-            // new mark, because the echo of this one may be lost.
+            // Send at most one mark per write to the socket, because it covers all earlier frames.
+            // The next write may carry another, in case the echo of this one is lost.
             if !std::mem::replace(&mut self.is_marked, true) {
                 Control::Mark(repeats.next_mark()).put(&mut self.frames);
             }
@@ -68,7 +68,7 @@ impl Queue {
     }
 }
 
-/// When a frame is sent.
+/// Whether a frame is sent immediately or deferred.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Urgency {
     Now,
@@ -100,7 +100,7 @@ impl Outbox {
         })
     }
 
-    /// The outbox for a peer, which is closed until there is a connection.
+    /// Creates the outbox for a peer. The outbox stays closed until a connection is established.
     pub(super) fn of_peer(settings: &TransportSettings, drops_repeats: bool) -> Self {
         let outbox = Self::closed(settings);
         outbox.lock().repeats = drops_repeats.then(|| Box::new(Repeats::new()));
@@ -200,8 +200,8 @@ impl Outbox {
         self.append(&encode, urgency, position)
     }
 
-    /// Queues a control frame, even if the outbox is full. Only echoes are dropped in that case,
-    /// because the peer requests them again.
+    /// Queues a control frame, even if the outbox is full. As an exception, a full outbox drops an
+    /// echo, because the peer will request another.
     pub(super) fn put_control(&self, control: Control) {
         let mut waiting = self.lock();
         let is_full = waiting.frames.len() >= self.bytes_max;
@@ -256,8 +256,8 @@ impl Outbox {
         }
     }
 
-    /// Waits until frames are due, and takes all queued frames. `sent` is reused as the next
-    /// buffer.
+    /// Waits until frames must be sent, and takes all queued frames. `sent` is the buffer that the
+    /// previous call returned, and the queue reuses its allocation.
     pub(super) async fn take(&self, mut sent: Vec<u8>) -> Vec<u8> {
         sent.clear();
         let before = sent.capacity();

@@ -1,4 +1,4 @@
-//! The [`Peering`] of a running node, shared by its tasks, and the connections that are open.
+//! Shares a running node's [`Peering`] between its tasks, and tracks its open peer connections.
 //!
 //! After the hello, peers exchange rosters and adopt the newer one, so a lagging follower can
 //! accept a leader that it did not know. Rosters decide only who may connect: Raft takes its
@@ -20,7 +20,7 @@ use crate::environment::{now, roster_rules, sleep};
 /// index and name its successor.
 const FAREWELL: Duration = Duration::from_millis(500);
 
-/// Whether the program of a peer supports membership changes.
+/// Whether the release that a peer runs supports membership changes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Program {
     Current,
@@ -39,7 +39,7 @@ pub(super) enum Direction {
 pub struct Peers {
     pub(crate) me: ProcessId,
     pub(crate) allows_remote: bool,
-    /// The address of the listener, if the listener is to follow the roster.
+    /// The listener's initial address, or `None` if the listener ignores address changes.
     pub(crate) listens_at: Option<Address>,
     /// The version of the roster that assigned `listens_at`. The listener ignores older rosters.
     listens_since: u64,
@@ -53,14 +53,14 @@ struct Shared {
     peering: watch::Sender<Peering>,
     /// Whether the next write to the store must include the roster.
     is_unsaved: AtomicBool,
-    /// The open connections, by number.
+    /// The open connections, keyed by a unique id from `numbers`.
     connections: Mutex<BTreeMap<u64, (Route, Direction)>>,
     numbers: AtomicU64,
-    /// The peer that knows a different store for this node, which must therefore stop.
+    /// The first peer that expected this node to have a different store. Setting it stops the node.
     contradiction: SetOnce<ProcessId>,
 }
 
-/// Keeps a connection registered as open.
+/// A guard that unregisters a connection when dropped.
 pub(super) struct Registration<'a> {
     shared: &'a Shared,
     number: u64,
@@ -73,8 +73,8 @@ impl Drop for Registration<'_> {
 }
 
 impl Peers {
-    /// Creates the view of the node `me`, whose store has the incarnation `disk`. By default, only
-    /// loopback addresses are dialled.
+    /// Creates the membership view for the node `me`. `disk` is the unique id of that node's store.
+    /// By default, only loopback addresses are dialled.
     pub fn new(me: ProcessId, disk: Incarnation, roster: Roster) -> Self {
         Self::relocating(me, disk, roster, None)
     }
@@ -126,8 +126,8 @@ impl Peers {
         }
     }
 
-    /// Puts a new node on *probation* for this long. During that time, the node stops if a peer
-    /// knows a different store for it.
+    /// Puts a new node on *probation* for `duration`. During that time, the node stops if a peer
+    /// expects it to have a different store, which suggests that its disk was replaced.
     pub(crate) fn with_probation(self, duration: Duration) -> Self {
         let probation = Some(now() + duration);
         Self { probation, ..self }
@@ -143,8 +143,8 @@ impl Peers {
         Arc::clone(self.shared.peering.borrow().roster())
     }
 
-    /// Returns a copy of the [`Peering`] only if the coordinator has work: a membership request or
-    /// a pending relocation.
+    /// Clones the [`Peering`] if the membership coordinator needs it, that is, if a membership
+    /// request (`has_request`) or a relocation is pending.
     pub(crate) fn peering_if(&self, has_request: bool) -> Option<Peering> {
         let peering = self.shared.peering.borrow();
         (has_request || peering.relocation().is_some()).then(|| peering.clone())
@@ -178,8 +178,8 @@ impl Peers {
         }
     }
 
-    /// Changes the view. If that yields a newer roster, wakes the waiting tasks and marks the
-    /// roster for saving.
+    /// Applies `change` to the `Peering`. If that yields a newer roster, wakes the waiting tasks
+    /// and marks the roster for saving.
     fn update(&self, change: impl FnOnce(&mut Peering)) {
         self.shared.peering.send_if_modified(|peering| {
             let before = peering.roster().version;
@@ -200,8 +200,8 @@ impl Peers {
         self.update(|peering| peering.on_applied(changes));
     }
 
-    /// Includes the roster in the next batch. Releases without membership changes then refuse the
-    /// store.
+    /// Includes the roster in the next write to the store. Once a store contains a roster, releases
+    /// that do not support membership changes refuse to open it.
     pub(crate) fn save(&self) {
         self.shared.is_unsaved.store(true, Ordering::Relaxed);
     }
@@ -272,8 +272,8 @@ impl Peers {
         }
     }
 
-    /// Called when a running peer knows a different store for this node. The roster rules decide
-    /// whether this node must stop.
+    /// Called when a running peer expects this node to have a different store. The roster rules
+    /// decide whether this node must stop.
     pub(super) fn on_contradiction(&self, peer: ProcessId) {
         if roster_rules().yields(&self.roster(), !self.probation_left().is_zero()) {
             // Only the first such peer is reported, so ignore later ones.
@@ -281,8 +281,8 @@ impl Peers {
         }
     }
 
-    /// Waits until this node must stop because a peer knows a different store for it. Returns that
-    /// peer.
+    /// Waits until this node must stop because a peer expects it to have a different store. Returns
+    /// that peer.
     pub(crate) async fn until_contradicted(&self) -> ProcessId {
         *self.shared.contradiction.wait().await
     }
@@ -295,7 +295,7 @@ impl Peers {
         Error::OutdatedProgram { node }
     }
 
-    /// Waits until a peer is to be dialled.
+    /// Waits until the roster requires a connection to `peer`, and returns its address and route.
     pub(super) async fn until_dialled(&self, peer: ProcessId) -> (Address, Route) {
         self.until_some(|it| {
             Some((

@@ -14,9 +14,9 @@ use crate::environment::Tunable;
 
 /// The filter remembers at least this many of the most recent messages.
 const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
-/// After the echo, a message's size divided by this value gives the number of further repeats to
-/// drop, up to `GRACE_MAX`. This gives the peer time to store the message, because its response
-/// waits for the disk but its echo does not.
+/// A peer echoes a mark at once, but responds to a message only after writing it to disk. To allow
+/// time for that write, the filter drops a few more repeats after the echo: one for every
+/// `BYTES_PER_GRACE` bytes of the message, up to `GRACE_MAX`.
 const BYTES_PER_GRACE: Tunable = Tunable::new("bytes for each dropped repeat", 16, 1 << 15);
 const GRACE_MAX: usize = 8;
 
@@ -25,22 +25,22 @@ const GRACE_MAX: usize = 8;
 pub(super) enum Identity {
     /// The hash of the message's bytes.
     Hash(u64),
-    /// The message's position in a sequence whose receiver ignores everything after a gap. Once a
-    /// message is resent, all later ones must be resent too, or the gap would never close under
-    /// load.
+    /// The message's sequence number. The receiver discards all messages after a missing one. So
+    /// once a message is resent, the filter must also let the later ones through again, or the
+    /// receiver would never catch up under load.
     Position(u64),
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Sent {
-    /// The number of marks before the message.
+    /// The number of marks sent before the message. An echo of a later mark confirms its arrival.
     marks: u64,
     /// The number of repeats still to drop after the echo.
     grace: usize,
 }
 
 impl Sent {
-    /// Counts a repeat, and returns whether it is dropped.
+    /// Returns whether to drop a repeat of this message. `echoed` is the highest echoed mark.
     fn drops(&mut self, echoed: u64) -> bool {
         let is_read = self.marks < echoed;
         let drops = !is_read || self.grace > 0;
@@ -49,14 +49,14 @@ impl Sent {
     }
 }
 
-/// The retransmission filter of a connection, which remembers the recently sent messages.
+/// A connection's retransmission filter. It remembers the recently sent messages.
 #[derive(Debug)]
 pub(super) struct Repeats {
     newer: HashMap<u64, Sent>,
     older: HashMap<u64, Sent>,
     /// The sent messages that have a position, in ascending order.
     sequence: VecDeque<(u64, Sent)>,
-    /// The number of the latest mark. It keeps growing when the connection is replaced.
+    /// The number of the latest mark. It is not reset on reconnection.
     marks: u64,
     echoed: u64,
 }

@@ -1,9 +1,9 @@
 //! The memory budget that all clients share for long requests and responses.
 //!
 //! Each buffer has a small free allowance, so short requests are always served. Any excess counts
-//! against the budget. Clients never wait for memory, because a few that send half a request or do
-//! not read their responses could then block all others. Instead, an exceeded budget evicts the
-//! connection that has held memory for the longest time without releasing any.
+//! against the budget. Clients never wait for memory. If they did, a few clients could block all
+//! others by sending half a request or not reading their responses. Instead, when the budget is
+//! exceeded, the node evicts the connection that has held memory longest without releasing any.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -22,11 +22,11 @@ pub(super) struct Room(Arc<Mutex<Holders>>);
 #[derive(Debug)]
 struct Holders {
     bytes_max: usize,
-    /// The total over all connections.
+    /// The bytes charged to all connections together.
     bytes: usize,
-    /// The number of the next connection.
+    /// The id to assign to the next connection.
     next: u64,
-    /// The connections that were not evicted, by their numbers.
+    /// The open connections, by id.
     connections: BTreeMap<u64, Holder>,
 }
 
@@ -53,8 +53,8 @@ impl Room {
         let holders = lock(&self.0);
         let connections = holders.connections.len() as u64;
         levels.empty("bytes in the buffers of clients", holders.bytes);
-        // Count the outboxes by their references to the budget. A request that is never answered
-        // keeps its outbox alive, so a surplus outbox reveals a leak.
+        // Each outbox holds one reference to the budget. A request that is never answered keeps its
+        // outbox alive, so having more outboxes than connections reveals a leak.
         let outboxes = Arc::strong_count(&self.0) as u64 - 1;
         levels.at_most("outboxes of clients", outboxes, connections);
         connections
@@ -109,8 +109,8 @@ impl Share {
         }
     }
 
-    /// Evicts connections, possibly this one, until the budget is met. This locks their outboxes,
-    /// so the caller must not hold the lock of its own.
+    /// Evicts connections, possibly this one, until usage is within the budget. Eviction locks the
+    /// connection's outbox, so the caller must not hold any outbox lock.
     pub(super) fn make_room(&self) {
         while let Some(slowest) = self.remove_slowest() {
             if let Some(outbox) = slowest.outbox.upgrade() {

@@ -1,4 +1,4 @@
-//! A bounded set of connections, in which one source cannot displace the others.
+//! A bounded set of connections, in which no single host or identity can crowd out the others.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -8,8 +8,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::environment::rarely;
 
-/// Connections by source, oldest first. A connection cancels its token when it ends, and ends when
-/// its token is cancelled.
+/// The open connections, oldest first, each with its source (such as a host) and a cancellation
+/// token. Cancelling the token closes the connection, and a cancelled token marks a free slot.
 #[derive(Debug)]
 pub(super) struct Slots<Source> {
     pub(super) max: usize,
@@ -24,8 +24,8 @@ impl<Source: Eq + Hash> Slots<Source> {
         }
     }
 
-    /// Adds a connection. Above the limit, evicts the oldest connection of the source that holds
-    /// the most, and returns the evicted address.
+    /// Adds a connection. Above the limit, the source with the most connections loses its oldest
+    /// one. Returns the address of the evicted connection, if any.
     pub(super) fn add(
         &mut self,
         source: Source,

@@ -1,7 +1,7 @@
 //! The byte stream beneath a connection's frames: TCP, with or without TLS.
 //!
-//! A listener distinguishes TLS from plain text by the first three bytes. It can therefore explain
-//! a mismatch, and accept both during a migration.
+//! A listener distinguishes TLS from plain text by the first three bytes. It can therefore report a
+//! clear error if only one side uses TLS, and accept both while a cluster migrates to TLS.
 
 use std::io::Cursor;
 use std::time::Duration;
@@ -40,8 +40,8 @@ pub(super) async fn dial(
     }
 }
 
-/// Sets up an inbound stream, with TLS if the other side uses it. An inner error means that access
-/// is denied, and must be sent in response to the hello.
+/// Sets up an inbound stream, with TLS if the other side uses it. If the inner `Result` is an
+/// error, access is denied, and the caller must send that error in response to the hello.
 pub(super) async fn accept(
     stream: Stream,
     settings: &TransportSettings,
@@ -57,8 +57,8 @@ pub(super) async fn accept(
         0 => return Err(Error::Closed),
         read => stream.read_exact(&mut head[read..]).await?,
     };
-    // The type and version of a TLS handshake record. No hello begins like this, because its length
-    // would exceed the limit.
+    // Match the type and version of a TLS handshake record. No hello begins with these bytes,
+    // because as a length prefix they would exceed `HELLO_MAX`.
     let is_tls = matches!(head, [22, 3, 1..=4]);
     match tls {
         Some(tls) if is_tls => {

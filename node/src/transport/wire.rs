@@ -1,4 +1,4 @@
-//! What a transport needs to know about a protocol's messages in order to serve slow links.
+//! Protocol-specific options that help the transport cope with slow links.
 
 use std::sync::Arc;
 
@@ -6,10 +6,11 @@ use derive_where::derive_where;
 
 use super::Neighbours;
 
-/// Derives the keep-alive for a long message from the first bytes of its encoding.
+/// Decodes the first bytes of a partly received message into a short keep-alive message, which
+/// tells the protocol that the sender is still active.
 pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
 
-/// How a node's transport treats messages of type `M`. By default, it just carries them.
+/// How a node's transport treats messages of type `M`. By default, they get no special handling.
 #[derive_where(Clone, Debug, Default)]
 pub struct Wire<M> {
     pub(crate) features: Features,
@@ -36,10 +37,10 @@ impl Features {
 }
 
 impl<M> Wire<M> {
-    /// Drops a message that equals an earlier one on the same connection, until the peer has
-    /// confirmed that it has read the earlier one. This suits a protocol that resends after a
-    /// timeout, and would otherwise fill a slow link with copies. The protocol must tolerate the
-    /// loss of repeated messages.
+    /// Creates a `Wire` that drops copies of a message until the peer confirms that it has read the
+    /// original, or the connection ends. This suits a protocol that resends after a timeout, and
+    /// would otherwise fill a slow link with copies. The protocol must tolerate the loss of
+    /// repeated messages.
     pub fn without_repeats() -> Self {
         let mut wire = Self::default();
         wire.features.drops_repeats = true;
