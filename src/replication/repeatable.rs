@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::Ticket;
 use crate::protocol::ProcessId;
 
-/// The origin of a write that a process has forwarded.
+/// Identifies a forwarded write, so that the receiver can detect duplicates.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Origin {
-    /// The process.
+    /// The process that forwarded the write.
     pub process: ProcessId,
     /// The write's ticket.
     pub ticket: Ticket,
@@ -38,8 +38,8 @@ impl<T> Repeatable<T> {
         oldest: Ticket,
         outcome: T,
     ) -> impl Iterator<Item = T> + use<T> {
-        // This request is pending, so an `oldest` above its ticket must be forged. Accepting it
-        // would make the process's later writes look like duplicates.
+        // The request was pending when it was sent, so a genuine `oldest` cannot exceed `ticket`.
+        // Ignore a forged value, which would make the process's later writes look like duplicates.
         if oldest <= ticket {
             self.oldest = self.oldest.max(oldest);
         }

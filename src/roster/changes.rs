@@ -8,13 +8,14 @@ use super::{Member, Roster};
 use crate::protocol::{ProcessId, ProcessSet};
 use crate::raft::{MemberState, Membership};
 
-/// An entry of the log that changes the roster. Its encoding is a stored format.
+/// A log entry that changes the roster. It is stored on disk, so its encoding must stay compatible.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Update {
-    /// A configuration entry of Raft.
+    /// A Raft configuration entry.
     Membership(Membership),
-    /// The addresses and disks of all members. It is committed before a membership needs it.
+    /// The addresses and disks of all members. A new member is recorded here before a configuration
+    /// entry adds it.
     Members(BTreeMap<ProcessId, Member>),
 }
 
@@ -24,7 +25,7 @@ impl From<Membership> for Update {
     }
 }
 
-/// The result of all updates so far. Its encoding is a stored format.
+/// The result of all updates so far. It is stored on disk, so its encoding must stay compatible.
 #[derive(Clone, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Changes {
     count: u64,
@@ -33,13 +34,13 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// The number of updates, which is the version of their roster.
+    /// The roster's version, which is the number of updates applied so far.
     pub fn version(&self) -> u64 {
         self.count
     }
 
-    /// The roster of a cluster that was created with the nodes `first`. At version 0 it has no
-    /// addresses, because those come from the cluster file.
+    /// Builds the roster. `first` is the set of founding nodes. At version 0 the result has no
+    /// addresses, because the initial addresses are only in the cluster file.
     pub fn roster(&self, first: ProcessSet) -> Roster {
         Roster {
             version: self.count,

@@ -1,26 +1,27 @@
-//! A leader carries out the requests of operators, one at a time.
+//! The leader's handling of membership requests from operators, one request at a time.
 
 use super::planner::{Next, Planner};
 use super::{Change, Conditions, Objection, Peering, Rules, Update};
 use crate::protocol::ProcessId;
 use crate::raft::{Role, State, StateMachine, concern_members};
 
-/// The membership request that a leader is processing, with its caller `C`. It is not durable:
-/// after a crash or a change of leader, the caller repeats the request.
+/// Tracks the membership request that a leader is processing. `C` identifies the caller. This state
+/// is not durable: after a crash or a change of leader, the caller repeats the request.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Coordinator<C> {
     request: Option<(Change, C)>,
 }
 
-/// What the node of a [`Coordinator`] does next.
+/// The action that a [`Coordinator`] asks its node to take.
 #[derive(Clone, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Decision<C> {
-    /// Proposes this update to Raft, alone and without a session.
+    /// Propose this update to Raft as a log entry of its own, outside any client session.
     Propose(Update),
-    /// Tells the caller that the change is committed for this member, or why it is refused.
+    /// Respond to the caller: with the affected member's id if the change is committed, or with the
+    /// reason why it was refused.
     Respond(C, Result<ProcessId, Objection>),
-    /// Tells the caller that this node does not lead. The outcome of the request is unknown.
+    /// Tell the caller that this node is not the leader. The outcome of the request is unknown.
     Redirect(C),
 }
 
@@ -31,9 +32,9 @@ impl<C> Default for Coordinator<C> {
 }
 
 impl<C> Coordinator<C> {
-    /// Registers a request, and returns any caller that must retry later. If another change is in
-    /// progress, that is the new caller. If the same change is in progress, the new caller replaces
-    /// the previous one, which is returned.
+    /// Registers a request, and returns the caller that must retry later, if any. If a different
+    /// change is in progress, the new caller is turned away and returned. If the same change is in
+    /// progress, the new caller replaces the previous one, which is returned.
     pub fn on_request(&mut self, rules: &impl Rules, change: Change, caller: C) -> Option<C> {
         match &self.request {
             Some((current, _)) if *current != change && rules.finishes_request() => Some(caller),
@@ -41,14 +42,14 @@ impl<C> Coordinator<C> {
         }
     }
 
-    /// The caller that waits for a response.
+    /// The caller that is waiting for a response, if any.
     pub fn caller(&self) -> Option<&C> {
         self.request.as_ref().map(|(_, caller)| caller)
     }
 
-    /// Decides the next step, once all earlier updates are committed and applied. Call it after
-    /// each step of Raft and [`Peering::on_applied`]. Raft may refuse a proposal, in which case the
-    /// next call plans the step again.
+    /// Decides the next action. A leader returns `None` until all earlier updates are committed.
+    /// After each Raft step, call [`Peering::on_applied`] and then this method. If Raft refuses a
+    /// proposal, the next call plans the action again.
     pub fn decide<M: StateMachine>(
         &mut self,
         rules: &impl Rules,

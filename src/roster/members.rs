@@ -10,30 +10,30 @@ use super::Address;
 use crate::protocol::{ProcessId, ProcessSet};
 use crate::raft::Membership;
 
-/// The identity of a store. It is drawn at random when the store is created, so that a replaced
-/// disk cannot pass for the original.
+/// The unique id of a node's store, also called its *disk*. It is chosen at random when the store
+/// is created, so that a replacement disk cannot be mistaken for the original.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Incarnation(String);
 
 impl Incarnation {
-    /// An incarnation with this name, which no other store of the cluster may ever have.
+    /// Creates an incarnation. `name` must be unique among all stores that the cluster ever has.
     pub fn new(name: String) -> Self {
         Self(name)
     }
 
-    /// The name.
+    /// Returns the id as a string.
     pub fn name(&self) -> &str {
         &self.0
     }
 }
 
-/// The incarnations of a cluster's stores, by node.
+/// The unique id (incarnation) of each node's store.
 pub type Disks = BTreeMap<ProcessId, Incarnation>;
 
 /// A store that keeps the latest roster of its node.
 #[auto_impl(&, &mut, Box, Rc, Arc)]
 pub trait RosterStore {
-    /// Why the store cannot be read.
+    /// The error returned when the store cannot be read.
     type Error;
 
     /// The roster that was written last.
@@ -50,7 +50,7 @@ pub trait RosterStore {
 pub struct Member {
     /// The address that peers and clients dial.
     pub address: Address,
-    /// The only store on which the node may run. `None` until a new member has joined.
+    /// The id of the only store that the node may run on. `None` until a new member has joined.
     pub disk: Option<Incarnation>,
     /// The member that this one was added to replace.
     pub replaces: Option<ProcessId>,
@@ -58,9 +58,9 @@ pub struct Member {
 
 /// The members of a cluster at one committed index of its log.
 ///
-/// Committed states are totally ordered, so any node or client may adopt a roster with a higher
-/// version from any other. Rosters decide only who connects to whom. Raft takes its quorums from
-/// the log.
+/// Committed states are totally ordered, so a node or client may adopt a roster with a higher
+/// version, whichever node it comes from. Rosters decide only who connects to whom. Raft takes its
+/// quorums from the log.
 #[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Roster {
@@ -75,7 +75,7 @@ pub struct Roster {
 }
 
 impl Roster {
-    /// The roster of a cluster that has never changed. `addresses` is in the order of the ids.
+    /// Creates a cluster's initial roster. `addresses` is indexed by node id.
     ///
     /// # Panics
     ///
@@ -100,7 +100,7 @@ impl Roster {
         }
     }
 
-    /// The latest roster that a node has stored. `None` if it knows of no change.
+    /// Reads the latest roster from `store`. Returns `None` if it has none beyond the initial one.
     ///
     /// # Errors
     ///
@@ -126,12 +126,12 @@ impl Roster {
         Some(&self.members.get(&node)?.address)
     }
 
-    /// The disk of a current or former member that has joined.
+    /// The store id of a current or former member, or `None` if the member has not joined.
     pub fn disk(&self, node: ProcessId) -> Option<&Incarnation> {
         self.members.get(&node)?.disk.as_ref()
     }
 
-    /// Whether the node was a member, and can never be one again.
+    /// Whether the node has been removed. A removed id can never be a member again.
     pub fn is_removed(&self, node: ProcessId) -> bool {
         self.membership.used.contains(node) && !self.membership.servers().contains(node)
     }
@@ -144,7 +144,7 @@ impl Roster {
         })
     }
 
-    /// The disks of the founding nodes. Every member sends these in its connection handshake.
+    /// The store ids of the founding nodes. Every member sends these in its connection handshake.
     pub fn first_disks(&self) -> Disks {
         let disk = |node| Some((node, self.disk(node)?.clone()));
         self.first.iter().filter_map(disk).collect()

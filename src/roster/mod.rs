@@ -1,17 +1,17 @@
 //! The members of a Raft cluster, with their addresses and disks, and the decisions that depend on
 //! them: where a node listens, whom it dials and admits, and how a leader carries out a change.
 //!
-//! Raft knows only ids, and assumes that an id always has the same disk and can be reached. This
-//! module maintains those assumptions. Like the protocols, it does no I/O.
+//! Raft knows nodes only by id. It assumes that each id is reachable and always refers to the same
+//! disk. This module upholds those assumptions. Like the protocols, it does no I/O.
 //!
 //! ```text
 //! operator → Change → Coordinator → Update → Raft's log → Changes → Roster → Peering
 //! ```
 //!
-//! [`Rules`] names every decision. A [`Coordinator`] turns a [`Change`] into [`Update`]s.
-//! [`Changes`] is their replicated result, which [`WithMembers`](crate::raft::WithMembers) keeps. A
-//! node's [`Peering`] holds its latest [`Roster`], and decides which connections to make and
-//! accept.
+//! [`Rules`] has a method for each decision. A [`Coordinator`] turns an operator's [`Change`] into
+//! [`Update`]s for the log. Applying them yields [`Changes`], the replicated state that
+//! [`WithMembers`](crate::raft::WithMembers) keeps. A node's [`Peering`] holds its latest
+//! [`Roster`], and decides which connections to make and accept.
 
 mod address;
 mod changes;

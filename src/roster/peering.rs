@@ -1,8 +1,8 @@
 //! A node's view of the members, and the connections that it makes and accepts.
 //!
-//! The two nodes of a connection exchange a [`Greeting`], and each adopts the newer roster. A
-//! follower that has missed any number of changes therefore accepts the current leader, and can
-//! dial it. A removed or moved node learns of that in the same way.
+//! When two nodes connect, each sends a [`Greeting`], and both keep the newer roster. A follower
+//! that has missed any number of changes therefore accepts the current leader, and can dial it. In
+//! the same way, a node learns that it was removed or given a new address.
 
 use alloc::sync::Arc;
 
@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{Address, Changes, Incarnation, Relocation, Roster, Rules};
 use crate::protocol::{ProcessId, ProcessSet};
 
-/// The first message of each node on a connection between two members.
+/// The first message in each direction between two members: the sender's store id and roster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Greeting {
     disk: Incarnation,
@@ -29,7 +29,7 @@ pub enum Rejection {
     /// The peer sent no greeting, so it runs an old version that would treat configuration entries
     /// as data.
     OutdatedProgram,
-    /// The peer runs on another disk than the one with which it joined.
+    /// The peer runs on a different disk from the one that it joined with.
     OtherDisk,
 }
 
@@ -53,12 +53,12 @@ pub struct Peering {
     committed: Arc<Roster>,
     /// `None` unless a relocation is pending.
     relocation: Option<Relocation>,
-    /// `committed`, with the pending relocation applied.
+    /// The `committed` roster, with the addresses from any pending relocation applied.
     roster: Arc<Roster>,
 }
 
 impl Peering {
-    /// The view of the node `me`, which runs on `disk` and has stored this roster.
+    /// Creates the view of the node `me`, given the id of its store and the roster saved there.
     pub fn new(
         me: ProcessId,
         disk: Incarnation,
@@ -76,7 +76,7 @@ impl Peering {
         peering
     }
 
-    /// The disk on which this node runs.
+    /// The unique id of this node's store.
     pub fn disk(&self) -> &Incarnation {
         &self.disk
     }
@@ -91,13 +91,13 @@ impl Peering {
         &self.roster
     }
 
-    /// The relocation, until the node knows that it is committed.
+    /// The pending relocation, if any. It is cleared once the node learns that it is committed.
     pub fn relocation(&self) -> Option<&Relocation> {
         self.relocation.as_ref()
     }
 
-    /// The address on which a starting node listens. `in_files` comes from the roster file, or else
-    /// from the cluster file.
+    /// The address that the node listens on at startup. `in_files` is the roster from the roster
+    /// file, or from the cluster file if there is no roster file.
     pub fn address_at_start<'a>(
         &'a self,
         rules: &impl Rules,
@@ -109,8 +109,9 @@ impl Peering {
         in_files.or(self.roster.address(self.me))
     }
 
-    /// At startup, adopts `found` if it is newer and gives this node a different address. Peers may
-    /// have missed the move too, and can learn the new address from this node's greeting.
+    /// At startup, adopts the roster `found` if it is newer and gives this node a different
+    /// address. Peers that also missed the address change can then learn of it from this node's
+    /// greeting.
     ///
     /// Does nothing during a relocation, because the roster file may then contain uncommitted
     /// addresses.
@@ -124,14 +125,15 @@ impl Peering {
         }
     }
 
-    /// Adopts the roster of the applied state, if that is newer.
+    /// Adopts the roster that results from the applied log entries, if it is newer.
     pub fn on_applied(&mut self, changes: &Changes) {
         if changes.version() > self.committed.version {
             self.adopt(Arc::new(changes.roster(self.committed.first)));
         }
     }
 
-    /// The greeting of this node. Even a peer that is refused gets it, and so learns the reason.
+    /// Returns this node's greeting. It is sent even to a refused peer, which can tell from the
+    /// roster why it was refused.
     pub fn greeting(&self) -> Greeting {
         Greeting {
             disk: self.disk.clone(),
@@ -139,19 +141,19 @@ impl Peering {
         }
     }
 
-    /// Learns from a peer's greeting, if it has sent one, and checks that the peer is a member.
+    /// Adopts the roster in the greeting if it is newer, and checks that the peer is a member.
     ///
     /// # Errors
     ///
-    /// If the connection must be closed.
+    /// If the peer is refused. The caller must close the connection.
     pub fn admit(
         &mut self,
         rules: &impl Rules,
         peer: ProcessId,
         greeting: Option<Greeting>,
     ) -> Result<(), Rejection> {
-        // Check this first. A removed node may still hold a valid certificate, and could readmit
-        // itself by sending a forged roster.
+        // Check for removal before adopting the peer's roster. A removed node may still hold a
+        // valid certificate, and could otherwise readmit itself by sending a forged roster.
         if self.roster.is_removed(peer) {
             return Err(Rejection::Removed);
         }
@@ -171,7 +173,7 @@ impl Peering {
         }
     }
 
-    /// The address at which this node dials a peer. `None` if it does not dial it.
+    /// The address at which to dial `peer`, or `None` if this node should not connect to it.
     pub fn address_to_dial(&self, rules: &impl Rules, peer: ProcessId) -> Option<&Address> {
         let dials = peer != self.me && rules.dials(&self.roster, peer);
         self.roster.address(peer).filter(|_| dials)
@@ -179,10 +181,10 @@ impl Peering {
 
     /// The route for a new connection with `peer`, according to the current roster.
     ///
-    /// The dialling node records the route before it dials, and sends no message unless it
-    /// [keeps](Self::keeps) the route after the greetings. The listening node records the route
-    /// when it sends its greeting, and counts the connection only from the first message. Both ends
-    /// therefore agree on the address that was dialled.
+    /// The dialling node records the route before it dials. After the greetings, it sends messages
+    /// only if the route is [still valid](Self::keeps). The listening node records the route when
+    /// it sends its greeting, and treats the connection as open only once a message arrives. Both
+    /// ends therefore agree on the address that was dialled.
     pub fn route(&self, peer: ProcessId) -> Route {
         Route {
             peer,
@@ -191,13 +193,13 @@ impl Peering {
         }
     }
 
-    /// Whether a connection on this route stays open.
+    /// Whether a connection made on `route` may stay open under the current roster.
     pub fn keeps(&self, rules: &impl Rules, route: &Route) -> bool {
         rules.keeps(route, &self.route(route.peer))
     }
 
-    /// This node, and the peers that are up, given the connections that this node has dialled and
-    /// accepted. Connections that are about to be closed do not count.
+    /// Returns the nodes that count as up, including this one, given the routes of its open
+    /// connections. Connections whose routes are out of date do not count.
     pub fn up<'a>(
         &self,
         rules: &impl Rules,

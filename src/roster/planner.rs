@@ -1,4 +1,4 @@
-//! Decides the next entry of a membership change, or why the change is refused.
+//! Plans the next log entry for a membership change, or gives the reason for refusing the change.
 //!
 //! The decision depends on the committed roster, not on earlier requests. Any leader can therefore
 //! continue a change that was interrupted.
@@ -7,13 +7,13 @@ use super::{Address, Change, Incarnation, Member, Objection, Roster, Rules, Upda
 use crate::protocol::{ProcessId, ProcessSet};
 use crate::raft::Stage;
 
-/// What a leader knows beyond its log.
+/// The leader's inputs to planning that are not in its log: connectivity and local settings.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Conditions {
     /// The members that are [up](super::Peering::up), including the leader.
     pub up: ProcessSet,
-    /// The members that are connected and do not support changes.
+    /// The connected members that run a release without support for membership changes.
     pub outdated: ProcessSet,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
@@ -30,10 +30,10 @@ pub(super) struct Planner<'a, R> {
 
 #[derive(Debug)]
 pub(super) enum Next {
-    /// The change is committed for this member.
+    /// The change is committed. Contains the id of the affected member.
     Done(ProcessId),
     Propose(Update),
-    /// An earlier change is about to finish.
+    /// The cluster is in joint consensus, which must finish first.
     Wait,
 }
 
@@ -44,12 +44,12 @@ fn only(node: ProcessId) -> ProcessSet {
 }
 
 impl Roster {
-    /// Checks that `address` may be assigned to a member. Conflicts with the members in `except`
-    /// are ignored.
+    /// Checks that `address` may be assigned to a member. `except` is the set of members whose
+    /// addresses may be reused.
     ///
     /// # Errors
     ///
-    /// If the port is 0, the address is remote although that is not allowed, or it is in use.
+    /// If the port is 0, the address is in use, or it is remote and `allows_remote` is `false`.
     pub fn check_address(
         &self,
         address: &Address,
@@ -126,7 +126,7 @@ impl<R: Rules> Planner<'_, R> {
         let staying = membership.voters.without(leaving);
         let next = staying.either(only(node));
         self.check_programs(staying)?;
-        // The learner is promoted only when it is up.
+        // Count the new learner as up, because it becomes a voter only once it is up.
         self.check_quorum(next, self.conditions.up.either(only(node)))?;
         let learner = Member {
             address,
@@ -156,7 +156,7 @@ impl<R: Rules> Planner<'_, R> {
         self.check_programs(next)?;
         self.check_quorum(next, self.conditions.up)?;
         Ok(match self.roster.version {
-            // The first update copies all addresses from the cluster file into the log.
+            // The addresses are only in the cluster file so far, so copy them into the log first.
             0 => self.record(node, member.clone()),
             _ => self.change_to(next),
         })
@@ -177,13 +177,15 @@ impl<R: Rules> Planner<'_, R> {
         Ok(self.record(node, member))
     }
 
-    /// Whether the cluster could still correct the node's new address, should that be wrong.
+    /// Whether `node` may change its address. The cluster must be able to commit a correction if
+    /// the new address turns out to be wrong.
     fn may_move(&self, node: ProcessId) -> bool {
         let membership = self.roster.membership;
         if membership.servers() == only(node) && self.conditions.has_fixed_listener {
             return true;
         }
-        // A learner that has not joined is promoted only after the leader has reached it.
+        // Count learners that have not joined yet as up, because their votes are needed only after
+        // the leader has reached and promoted them.
         let learners = membership.learners().iter();
         let unjoined = learners.filter(|it| self.roster.disk(*it).is_none());
         let remaining = self.conditions.up.without(only(node));

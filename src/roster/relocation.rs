@@ -17,13 +17,15 @@ pub struct Relocation {
 }
 
 impl Relocation {
-    /// A move to the addresses `to`. `from` may lack members, and may be out of date.
+    /// Creates a relocation. `to` holds the new addresses. `from` holds the old ones, and may be
+    /// incomplete or out of date.
     pub fn new(from: BTreeMap<ProcessId, Address>, to: BTreeMap<ProcessId, Address>) -> Self {
         Self { from, to }
     }
 
-    /// Whether a committed roster precedes the move: some member is still at its old address. A
-    /// member that is at a third address was moved again later.
+    /// Whether the committed `roster` predates this relocation, that is, it is the initial roster
+    /// or still has some member's old address. An address that is neither the old nor the new one
+    /// is assumed to come from a later change.
     pub fn is_pending(&self, roster: &Roster) -> bool {
         let has_stayed = |(node, to): (&ProcessId, &Address)| {
             let now = roster.member(*node).map(|member| &member.address);
@@ -32,7 +34,7 @@ impl Relocation {
         roster.version == 0 || self.to.iter().any(has_stayed)
     }
 
-    /// The roster with the new addresses, under the same version.
+    /// Returns a copy of `roster` with the new addresses. Its version is unchanged.
     pub fn applied_to(&self, roster: &Roster) -> Roster {
         let mut roster = roster.clone();
         for (node, member) in &mut roster.members {

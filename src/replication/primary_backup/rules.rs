@@ -8,26 +8,29 @@ use crate::replication::Ticket;
 /// order in which the primary applies them.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether the primary discards a forwarded write as a duplicate. It does if the write
-    /// `is_applied`, or if its ticket is below `oldest`, the sender's lowest pending ticket.
+    /// Whether the primary discards a forwarded write as a duplicate. It does if it has already
+    /// applied the write (`is_applied`), or if `ticket` is below `oldest`, the sender's lowest
+    /// pending ticket.
     fn is_repeated(&self, ticket: Ticket, oldest: Ticket, is_applied: bool) -> bool {
         is_applied || ticket < oldest
     }
 
-    /// Whether the primary acknowledges write `number`, given that every backup has the writes up
-    /// to `everywhere`. A request is acknowledged once the backup has it (Alsberg, Day 1976).
+    /// Whether the primary acknowledges the write with this `number`. It waits until every backup
+    /// has the write (Alsberg, Day 1976). `everywhere` is the latest write that all backups have.
     fn acknowledges(&self, number: u64, everywhere: u64) -> bool {
         number <= everywhere
     }
 
-    /// Whether a backup with the writes up to `held` applies write `number`. The write must be new,
-    /// and the backup must already have the writes up to `after`.
+    /// Whether a backup applies the write with this `number`. `held` is the backup's latest write,
+    /// and `after` is the write that the primary names as a prerequisite. The backup must have
+    /// reached the prerequisite, but not yet the new write.
     fn applies(&self, held: u64, after: u64, number: u64) -> bool {
         after <= held && held < number
     }
 
-    /// Whether a backup with the writes up to `held` answers reads. It must have reached `newest`,
-    /// the primary's latest known write, because catching up skips overwritten writes.
+    /// Whether a backup may answer reads. Its latest write, `held`, must have reached `newest`, the
+    /// latest that it knows the primary to have. A backup skips overwritten writes while it catches
+    /// up, so it may pass through states that the primary never had.
     fn may_answer(&self, held: u64, newest: u64) -> bool {
         held >= newest
     }

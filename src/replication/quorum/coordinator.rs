@@ -5,12 +5,12 @@ use super::{Message, RegistersStep, Repair, Rules, Tag, Tags, Timer, Version};
 use crate::protocol::{Data, ProcessId, ProcessSet};
 use crate::replication::{Operation, Output, Request, Response, Ticket};
 
-/// An operation without a response.
+/// An operation that the coordinator has not responded to yet.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct Pending<K, V> {
     /// The register.
     pub key: K,
-    /// How far the operation has come.
+    /// The operation's current phase.
     pub phase: Phase<V>,
 }
 
@@ -23,23 +23,23 @@ pub enum Phase<V> {
         value: V,
         /// The replicas that have answered.
         answered: ProcessSet,
-        /// The highest number of their tags; 0 if none has a version.
+        /// The highest tag number in the responses so far, or 0 if none contained a version.
         number: u64,
     },
     /// The query phase of a read: it looks for the latest version.
     QueryVersion {
         /// The replicas that have answered.
         answered: ProcessSet,
-        /// The latest of their versions.
+        /// The latest version in the responses so far.
         latest: Option<Version<V>>,
-        /// The replicas that have answered with this version.
+        /// The replicas that have answered with the version in `latest`.
         holders: ProcessSet,
     },
-    /// The propagation phase.
+    /// The propagation phase, which stores a version at a write quorum.
     Propagate {
-        /// The version that a write quorum is to hold.
+        /// The version being stored.
         version: Version<V>,
-        /// The replicas that hold it, or a later one.
+        /// The replicas known to hold this version or a later one.
         stored: ProcessSet,
         /// Whether this phase is the write-back of a read.
         is_read: bool,
@@ -170,7 +170,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A read has found the latest version of a read quorum.
+    /// Ends a read's query phase. Decides whether to respond now, and whether to write back.
     fn conclude_query(&mut self, ticket: Ticket) {
         let pending = self.state.pending.get(&ticket).cloned();
         let Some(Pending {
@@ -260,7 +260,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A replica has stored the version of a propagation phase.
+    /// Handles a replica's acknowledgement. Completes the operation once a quorum has answered.
     pub(super) fn on_stored(&mut self, from: ProcessId, ticket: Ticket) {
         let write_quorum = self.protocol.configuration.write_quorum;
         let pending = self.state.pending.get_mut(&ticket);
@@ -294,8 +294,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.emit(Output { ticket, response });
     }
 
-    /// Messages of an operation may have been lost: sends them again to the replicas that have not
-    /// answered.
+    /// Resends a pending operation's messages in case they were lost, and restarts its timer.
     pub(super) fn on_resend(&mut self, ticket: Ticket) {
         if self.state.pending.contains_key(&ticket) {
             self.ask(ticket);
@@ -303,7 +302,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Sends the message of an operation's phase to the replicas that have not answered.
+    /// Sends the current phase's request to the replicas that have not answered yet.
     fn ask(&mut self, ticket: Ticket) {
         let Some(Pending { key, phase }) = self.state.pending.get(&ticket) else {
             return;

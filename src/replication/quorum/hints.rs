@@ -1,8 +1,9 @@
 //! Hinted handoff (DeCandia et al. 2007, section 4.6; here the coordinator itself keeps the hint).
 //!
-//! After an operation has ended, its coordinator resends the version until all replicas hold it. So
-//! the replicas converge without a further read or write. They may not if the coordinator fails
-//! permanently, or crashes before its own copy is durable, because nobody else has the hint.
+//! After an operation completes, its coordinator keeps the version as a *hint*, and resends it
+//! until all replicas hold it. The replicas therefore converge without a further read or write.
+//! Only the coordinator has the hint, so the hint is lost if the coordinator fails permanently, or
+//! crashes before its own copy is durable. A restart restores only the hints for its own writes.
 
 use alloc::collections::BTreeMap;
 
@@ -12,15 +13,15 @@ use super::{Message, RegistersStep, Rules, Timer, Version};
 use crate::protocol::{Data, ProcessId, ProcessSet};
 use crate::replication::Ticket;
 
-/// The maximum number of versions handed off to one replica per timeout.
+/// The maximum number of versions sent to one replica each time the handoff timer fires.
 pub const HANDED_OFF_MAX: usize = 1024;
 
-/// A version that some replicas may lack although its operation has ended.
+/// A version from a completed operation, kept until every replica has acknowledged it.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Hint<V> {
-    /// The operation.
+    /// The ticket of the operation that propagated the version.
     pub ticket: Ticket,
-    /// The version.
+    /// The version to resend.
     pub version: Version<V>,
     /// The replicas that have not acknowledged the version.
     pub lacking: ProcessSet,
@@ -48,12 +49,12 @@ impl<K, V> Hints<K, V> {
 }
 
 impl<K: Clone + Ord, V> Hints<K, V> {
-    /// Whether a replica may lack the version of an operation that has ended.
+    /// Whether `replica` has yet to acknowledge the hint from the operation with this ticket.
     pub fn is_lacking(&self, replica: ProcessId, ticket: Ticket) -> bool {
         self.by_replica.contains_key(&(replica, ticket))
     }
 
-    /// The hints for a replica, those of the oldest operations first.
+    /// The hints that `replica` has not acknowledged yet, oldest operation first.
     fn of_replica(&self, replica: ProcessId) -> impl Iterator<Item = (&K, &Hint<V>)> {
         let registers = self.by_replica.range((replica, 0)..=(replica, Ticket::MAX));
         registers.filter_map(|(_, key)| self.by_register.get_key_value(key))
@@ -73,7 +74,7 @@ impl<K: Clone + Ord, V> Hints<K, V> {
         }
     }
 
-    /// A replica has stored the version of an operation, or a later one.
+    /// Marks a hint as acknowledged by `replica`, and drops it once no replica lacks its version.
     fn remove(&mut self, replica: ProcessId, ticket: Ticket) {
         let key = self.by_replica.remove(&(replica, ticket));
         if let Some(key) = key
@@ -102,7 +103,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// If handoff is enabled, records a hint for the replicas outside `stored`.
+    /// If handoff is enabled, records a hint for the replicas that are not in the set `stored`.
     pub(super) fn hand_off(
         &mut self,
         ticket: Ticket,
@@ -125,7 +126,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A replica has stored a version whose operation has ended.
+    /// Handles an acknowledgement that arrives after its operation has completed.
     pub(super) fn on_handed_off(&mut self, replica: ProcessId, ticket: Ticket) {
         let mut hints =
             (self.state.hints.by_replica).range((replica, ticket)..=(replica, Ticket::MAX));
@@ -136,7 +137,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Changes the hints. The timer runs while there are any.
+    /// Applies `change` to the hints, and keeps the handoff timer running only while hints remain.
     fn with_hints(&mut self, change: impl FnOnce(&mut Hints<K, V>)) {
         let had = !self.state.hints.is_empty();
         change(&mut self.state.hints);
@@ -147,8 +148,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Sends each replica the versions that it may lack. The limit is per replica, so a replica
-    /// that is down does not delay the others.
+    /// Sends each replica up to `HANDED_OFF_MAX` versions that it may lack. The limit is per
+    /// replica, so a replica that is down does not delay the others.
     pub(super) fn on_hand_off(&mut self) {
         for replica in self.protocol.replicas_beyond(ProcessSet::default()) {
             let hints = self.state.hints.of_replica(replica);

@@ -11,8 +11,8 @@
 //!
 //! # Operations
 //!
-//! The process that takes a client's request coordinates the operation. Each version of a register
-//! has a [`Tag`]; the latest wins.
+//! The process that receives a client's request coordinates the operation. Each version of a
+//! register has a [`Tag`], and the version with the highest tag wins.
 //!
 //! ```text
 //! client       coordinator                                            replicas
@@ -79,7 +79,7 @@ pub struct Tag {
 /// A version of a register.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Version<V> {
-    /// Its tag.
+    /// The logical timestamp that orders this version among the others.
     pub tag: Tag,
     /// The value that was written.
     pub value: V,
@@ -88,7 +88,7 @@ pub struct Version<V> {
 /// How the coordinator chooses a write's tag.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Tags {
-    /// The coordinator queries a read quorum for the latest tag, and takes one above it.
+    /// The coordinator queries a read quorum for the highest tag, and increments its number.
     Queried,
     /// The coordinator increments the tag of its own stored version. This is correct for a single
     /// writer (Attiya, Bar-Noy, Dolev 1995). With several writers, a write may be lost if its
@@ -96,27 +96,28 @@ pub enum Tags {
     Clock,
 }
 
-/// When a read returns, if the latest version is not known to be at a write quorum.
+/// Whether a read waits for its write-back. A read writes back the latest version unless a write
+/// quorum is already known to hold it.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Repair {
-    /// Once a write quorum holds the version.
+    /// The read returns once a write quorum holds the version.
     Awaited,
-    /// Immediately. The coordinator sends the version to the stale replicas in the background.
+    /// The read returns immediately, and the stale replicas are updated in the background.
     Background,
 }
 
-/// The replicas, and the quorums that operations wait for.
+/// The number of processes, the quorum sizes and the protocol variant.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Configuration {
-    /// The number of replicas, whose ids are `0..replicas`. Replicas also coordinate operations.
+    /// The number of replicas. They have the ids `0..replicas`, and also coordinate operations.
     pub replicas: u16,
-    /// The number of additional processes, which only coordinate operations.
+    /// The number of additional processes that coordinate operations but hold no replica.
     pub coordinators: u16,
     /// The number of replicas that a query phase waits for.
     pub read_quorum: u16,
     /// The number of replicas that a propagation phase waits for.
     pub write_quorum: u16,
-    /// The origin of a write's tag.
+    /// How the coordinator chooses a write's tag.
     pub tags: Tags,
     /// Whether a read waits for its write-back.
     pub repair: Repair,
@@ -131,7 +132,7 @@ pub enum ConfigurationError {
     /// There is no replica, or there are too many.
     #[error("cannot have {0} replicas: use 1 to {max}", max = ProcessSet::PROCESSES_MAX)]
     Replicas(u16),
-    /// There are more processes than ids.
+    /// There are too many coordinators for every process to have a 16-bit id.
     #[error("too many coordinators ({0}): process ids have only 16 bits")]
     Coordinators(u16),
     /// A quorum size is outside `1..=replicas`.
@@ -176,7 +177,7 @@ impl Configuration {
     }
 }
 
-/// Registers with names `K` and values `V`, at quorums of replicas.
+/// Quorum-replicated registers, with keys of type `K` and values of type `V`.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -228,7 +229,7 @@ impl<K: Data, V: Data, R: Rules> QuorumRegisters<K, V, R> {
         })
     }
 
-    /// The replicas, and the quorums that operations wait for.
+    /// Returns the configuration that the registers were created with.
     pub fn configuration(&self) -> &Configuration {
         &self.configuration
     }
@@ -255,9 +256,9 @@ pub struct State<K, V> {
     /// The latest stored version of each register. With [`Tags::Clock`], a coordinator without a
     /// replica also stores its own writes here.
     pub versions: BTreeMap<K, Version<V>>,
-    /// The operations that it coordinates, by ticket.
+    /// The unfinished operations that this process coordinates, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,
-    /// The versions that some replica may lack although their operations have ended.
+    /// The versions from completed operations that some replica has not acknowledged yet.
     pub hints: Hints<K, V>,
     /// The limit on the tag numbers accepted from other processes.
     pub number_limit: NumberLimit,
@@ -266,23 +267,23 @@ pub struct State<K, V> {
 /// A message between a coordinator and a replica.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<K, V> {
-    /// A coordinator requests the latest version, for its value or for its tag.
+    /// A coordinator requests a replica's latest version. A write uses only the version's tag.
     Query {
-        /// The operation.
+        /// The operation's ticket.
         ticket: Ticket,
         /// The register.
         key: K,
     },
     /// The response to [`Message::Query`].
     Latest {
-        /// The operation.
+        /// The operation's ticket.
         ticket: Ticket,
         /// The replica's version, if it has any.
         version: Option<Version<V>>,
     },
     /// A coordinator sends a version. The replica stores it, unless it has a later one.
     Store {
-        /// The operation.
+        /// The operation's ticket.
         ticket: Ticket,
         /// The register.
         key: K,
@@ -291,7 +292,7 @@ pub enum Message<K, V> {
     },
     /// The response to [`Message::Store`]: the replica's disk has this version or a later one.
     Stored {
-        /// The operation.
+        /// The operation's ticket.
         ticket: Ticket,
     },
 }
@@ -301,11 +302,11 @@ pub enum Message<K, V> {
 pub enum Timer {
     /// Resends the messages of the pending operation with this ticket.
     Resend(Ticket),
-    /// Resends the hinted versions.
+    /// Resends the versions that are kept for hinted handoff.
     HandOff,
 }
 
-/// A forced record: a process has stored a version.
+/// The record that a process forces to disk when it stores a version.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Record<K, V> {
     /// The register.
@@ -428,7 +429,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
                 }
             }
             Message::Stored { ticket } if from_replica => self.on_stored(from, ticket),
-            // The message's sender or receiver must be a replica, but is not.
+            // Ignore a request to, or a response from, a process that is not a replica.
             _ => {}
         }
     }

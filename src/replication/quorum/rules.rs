@@ -15,9 +15,9 @@ pub trait Rules: Send + Sync {
         latest + 1
     }
 
-    /// Whether the version tagged `offered` supersedes the one tagged `held`, at a replica or in a
-    /// read. Tags are ordered by number and then by writer (Lynch, Shvartsman 1997). This
-    /// implementation breaks the remaining ties by ticket.
+    /// Whether a received version (tag `offered`) supersedes the current one (tag `held`). Replicas
+    /// and readers both use this rule. Tags are ordered by number and then by writer (Lynch,
+    /// Shvartsman 1997). This implementation breaks the remaining ties by ticket.
     fn is_later(&self, offered: Tag, held: Option<Tag>) -> bool {
         Some(offered) > held
     }
@@ -28,20 +28,22 @@ pub trait Rules: Send + Sync {
     }
 
     /// Whether a read writes back the version that it returns, so that no later read returns an
-    /// older one (Attiya, Bar-Noy, Dolev 1995). This is unnecessary if `holders` is a write quorum.
+    /// older one (Attiya, Bar-Noy, Dolev 1995). This is unnecessary if `holders`, the replicas
+    /// known to have the version, already form a write quorum.
     fn writes_back(&self, holders: ProcessSet, write_quorum: u16) -> bool {
         holders.len() < usize::from(write_quorum)
     }
 
-    /// Whether an acknowledgement of request `acknowledged` clears the hint of request `hinted`.
-    /// The requests must be the same, because a late acknowledgement refers to an older version.
+    /// Whether an acknowledgement clears a hint. Their tickets, `acknowledged` and `hinted`, must
+    /// be equal, because a delayed acknowledgement of an earlier request refers to an older
+    /// version.
     fn clears_hint(&self, hinted: Ticket, acknowledged: Ticket) -> bool {
         hinted == acknowledged
     }
 
-    /// Whether a restarted process hands off the stored version with this tag. It hands off its own
-    /// writes, because the crash erased its hints. Dynamo instead keeps hints on disk (DeCandia et
-    /// al. 2007, section 4.6).
+    /// Whether a restarted process recreates the hint for the stored version with this tag. A crash
+    /// erases all hints, so the process recreates them for the writes that it coordinated. Dynamo
+    /// instead keeps hints on disk (DeCandia et al. 2007, section 4.6).
     fn hands_off_again(&self, me: ProcessId, tag: Tag) -> bool {
         tag.writer == me
     }

@@ -1,4 +1,4 @@
-//! Data types whose copies can be merged.
+//! The state-based CRDTs: a counter, a register and a set.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::marker::PhantomData;
@@ -19,21 +19,22 @@ pub trait DataType: 'static {
     /// The value that a read returns.
     type Value: Data;
 
-    /// Writes to the copy of this process.
+    /// Applies `write` to `state`, the local replica of the process `writer`.
     fn write(state: &mut Self::State, write: Self::Write, writer: ProcessId);
 
     /// Replaces `state` with the least upper bound of `state` and `other`.
     fn merge(state: &mut Self::State, other: &Self::State, rules: &impl Rules);
 
-    /// The value of a copy.
+    /// Returns the value that a client reads from `state`.
     fn value(state: &Self::State) -> Self::Value;
 
-    /// The highest write number in `state`. Returns `None` for a forged state that no sequence of
-    /// writes can produce.
+    /// The highest sequence number of any write in `state`, used to reject implausibly large
+    /// numbers from peers. Returns `None` for a forged state that no sequence of writes can
+    /// produce.
     fn highest(state: &Self::State) -> Option<u64>;
 }
 
-/// A PN-counter, which supports increments and decrements. Concurrent additions are never lost.
+/// A PN-counter, which supports increments and decrements. Concurrent updates are never lost.
 #[derive(Clone, Copy, Debug)]
 pub struct Counter;
 
@@ -43,9 +44,9 @@ pub struct Counter;
     Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize,
 )]
 pub struct Sums {
-    /// The sum of the positive numbers.
+    /// The sum of the increments.
     pub up: i128,
-    /// The sum of the negative numbers, without their signs.
+    /// The sum of the decrements, as an absolute value.
     pub down: i128,
 }
 
@@ -75,7 +76,8 @@ impl DataType for Counter {
         })
     }
 
-    /// A lower bound on the number of writes, given that each adds at most 2^63.
+    /// A counter does not number its writes, so this returns a lower bound on their count: the
+    /// largest sum divided by 2^63, the most that one write can add.
     fn highest(state: &Self::State) -> Option<u64> {
         let sums = state.values().flat_map(|Sums { up, down }| [*up, *down]);
         let mut writes = sums.map(|sum| u64::try_from(sum >> 63).ok());
@@ -124,14 +126,14 @@ impl<V: Data + 'static> DataType for LastWriterWins<V> {
 #[derive(Clone, Copy, Debug)]
 pub struct ObservedRemoveSet<E>(PhantomData<E>);
 
-/// A copy of an [`ObservedRemoveSet`].
+/// One replica's state of an [`ObservedRemoveSet`].
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[serde(bound(deserialize = "E: Deserialize<'de> + Ord"))]
 pub struct Additions<E> {
     /// All additions that the replica has observed, including removed ones. Each process numbers
     /// its additions from 1.
     pub known: VectorClock,
-    /// Each element, with the tags of its additions that have not been removed.
+    /// Maps each element to the tags of those additions that no removal has cancelled.
     pub elements: BTreeMap<E, BTreeSet<Tag>>,
 }
 
@@ -154,7 +156,7 @@ impl<E: Data + 'static> DataType for ObservedRemoveSet<E> {
             SetWrite::Add(element) => {
                 let number = state.known.number(writer) + 1;
                 state.known.advance(writer, number);
-                // The new tag supersedes the element's observed tags.
+                // Keep only the new tag, because it supersedes the element's existing tags.
                 let tag = Tag { number, writer };
                 state.elements.insert(element, [tag].into());
             }

@@ -42,7 +42,7 @@ mod rules;
 pub use data_type::{Additions, Counter, DataType, LastWriterWins, ObservedRemoveSet, Sums};
 pub use rules::{Published, Rules};
 
-/// Objects of the data type `T`, with names `K`.
+/// Replicated objects of the state-based CRDT `T`, identified by keys of type `K`.
 ///
 /// ```
 /// use std::num::NonZeroU16;
@@ -71,7 +71,7 @@ pub struct StateBased<K, T, R = Published> {
 }
 
 impl<K: Data, T: DataType> StateBased<K, T> {
-    /// Creates objects that are replicated on `processes` processes, with the published rules.
+    /// Creates the protocol for the given number of processes, with the published rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
@@ -93,7 +93,7 @@ impl<K: Data, T: DataType, R: Rules> StateBased<K, T, R> {
     }
 }
 
-/// A copy of an object.
+/// One process's copy of a replicated object.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Copy<S> {
     /// Counts the changes to this copy. Versions are comparable only within one process.
@@ -107,13 +107,13 @@ pub struct Copy<S> {
 pub struct State<K: Data, T: DataType> {
     /// The local copies, including changes that are not yet durable.
     pub copies: BTreeMap<K, Copy<T::State>>,
-    /// The objects whose latest state each peer may lack.
+    /// For each peer, the objects whose latest state it may lack.
     pub behind: Behind<K>,
     /// The limit on the write numbers accepted from other processes.
     pub number_limit: NumberLimit,
 }
 
-/// A message.
+/// A message between two replicas.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<K, S> {
     /// A process sends its copy of an object.
@@ -255,7 +255,8 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         stored
     }
 
-    /// Merges a peer's copy. If the result equals that copy, the peer is up to date.
+    /// Merges and acknowledges a peer's copy. If the merged state equals that copy, the peer lacks
+    /// nothing, so this process stops resending the object to it.
     fn on_copy(&mut self, from: ProcessId, key: K, copy: Copy<T::State>) {
         let Copy { version, state } = copy;
         let held = self.held(&key);

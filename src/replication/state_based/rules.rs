@@ -9,18 +9,19 @@ use crate::replication::Tag;
 /// INRIA 7506, 2011.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether a peer that acknowledges version `merged` is up to date with version `current`.
+    /// Whether a peer is up to date. `merged` is the version that the peer has acknowledged, and
+    /// `current` is the version of the local copy.
     fn is_current(&self, merged: u64, current: u64) -> bool {
         merged == current
     }
 
-    /// Merges two replicas' sums for one process in a PN-counter. The larger sum is the newer one,
-    /// because only that process increases it.
+    /// Merges two copies of one process's sum in a PN-counter. The larger copy is the newer one,
+    /// because only that process changes the sum, and never decreases it.
     fn sum(&self, own: i128, other: i128) -> i128 {
         own.max(other)
     }
 
-    /// Whether the value tagged `offered` replaces the value tagged `held` in an LWW register.
+    /// Whether an LWW register replaces its value (tag `held`) with a received one (tag `offered`).
     fn is_later(&self, offered: Tag, held: Tag) -> bool {
         offered > held
     }

@@ -1,10 +1,10 @@
-//! Registers that are linearizable while all messages arrive in time, and stay available while some
-//! do not.
+//! Registers that are linearizable as long as all messages arrive in time, and stay available when
+//! messages are late or lost.
 //!
-//! *Source.* This is a protocol for the *t-connected consistency* of S. Gilbert, N. Lynch:
-//! *Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant Web
-//! Services*, SIGACT News 33(2), 2002, Definition 3: weaker than linearizability, and possible with
-//! timeouts.
+//! *Source.* S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent,
+//! Available, Partition-Tolerant Web Services*, SIGACT News 33(2), 2002. This protocol provides
+//! their *t-connected consistency* (Definition 3), which is weaker than linearizability and can be
+//! achieved with timeouts.
 //!
 //! ```text
 //! client       process                               centre                        other processes
@@ -22,10 +22,10 @@
 //!
 //! # A centre that does not respond
 //!
-//! After a timeout, a process responds to its client without the centre. It acknowledges a write,
-//! and resends the write until a version from the centre includes it. A read returns that
-//! unconfirmed write if there is one, and otherwise the latest version received. Every request is
-//! therefore answered, however long a partition lasts. The copies converge when it heals.
+//! After a timeout, a process responds to its client without the centre. It reports a write as
+//! done, and keeps resending the write until a version from the centre includes it. A read returns
+//! that unconfirmed write if there is one, and otherwise the latest version received. Every request
+//! is therefore answered, however long a partition lasts. The copies converge after the partition.
 //!
 //! Even if messages are lost, the writes to one register are totally ordered, and each client
 //! observes them monotonically. There is no such order across registers. A process resends only its
@@ -51,10 +51,10 @@ mod rules;
 
 pub use rules::{Published, Rules};
 
-/// The centre's id.
+/// The id of the centre, the process that orders all writes.
 pub const CENTRE: ProcessId = ProcessId(0);
 
-/// Registers with names `K` and values `V`.
+/// Registers with t-connected consistency, with keys of type `K` and values of type `V`.
 ///
 /// ```
 /// use std::num::NonZeroU16;
@@ -80,7 +80,7 @@ pub struct TConnected<K, V, R = Published> {
 }
 
 impl<K: Data, V: Data> TConnected<K, V> {
-    /// Creates registers that are replicated on `processes` processes, with the published rules.
+    /// Creates the protocol for the given number of processes, with the published rules.
     pub fn new(processes: NonZeroU16) -> Self {
         Self::with_rules(processes, Published)
     }
@@ -97,10 +97,10 @@ impl<K: Data, V: Data, R: Rules> TConnected<K, V, R> {
     }
 }
 
-/// A write of a process.
+/// A client's write, numbered by the process that received it.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Write<V> {
-    /// Counts the writes of the process to the register, from 1.
+    /// The sequence number among this process's writes to the register, starting at 1.
     pub number: u64,
     /// The value.
     pub value: V,
@@ -112,7 +112,7 @@ pub struct Write<V> {
 pub struct Version<V> {
     /// The value. `None` before the first write.
     pub value: Option<V>,
-    /// The writes of each process that led to the value.
+    /// For each process, the number of its latest write that this version includes.
     pub includes: VectorClock,
 }
 
@@ -120,9 +120,9 @@ pub struct Version<V> {
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[derive_where(Default)]
 pub struct Copy<V> {
-    /// The latest version that the process has stored. The centre's is always current.
+    /// The latest version that the process has stored. At the centre, it is always up to date.
     pub version: Version<V>,
-    /// The process's own last write, until a version includes it.
+    /// The process's own latest write, or `None` once a version from the centre includes it.
     pub own: Option<Write<V>>,
 }
 
@@ -133,7 +133,7 @@ impl<V> Copy<V> {
         own.or(self.version.value.as_ref())
     }
 
-    /// The next write of this process.
+    /// Creates a write with this process's next sequence number.
     fn next_write(&self, me: ProcessId, value: V) -> Write<V> {
         let included = self.version.includes.number(me);
         let last = self.own.as_ref().map_or(included, |own| own.number);
@@ -150,7 +150,7 @@ impl<V> Copy<V> {
 pub struct State<K, V> {
     /// The local copies, including changes that are not yet durable.
     pub copies: BTreeMap<K, Copy<V>>,
-    /// The pending requests, by ticket. The value is the key for a read, and `None` for a write.
+    /// The pending requests, by ticket. A read maps to its register, and a write maps to `None`.
     pub pending: BTreeMap<Ticket, Option<K>>,
     /// At the centre, the registers whose latest version a process has not acknowledged. Elsewhere,
     /// the registers with a local write that the centre has not confirmed.
@@ -168,32 +168,32 @@ impl<K, V> State<K, V> {
     }
 }
 
-/// A message.
+/// A message between the centre and another process.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<K, V> {
-    /// A process asks the centre for a version that includes its own last write.
+    /// A process submits its unconfirmed write, if any, and asks the centre for the latest version.
     Ask {
-        /// The request that waits for the version. `None` if the process resends its write.
+        /// The ticket of the waiting client request, or `None` if this only resends a write.
         ticket: Option<Ticket>,
         /// The register.
         key: K,
         /// The sender's latest write, unless the centre has already confirmed it.
         own: Option<Write<V>>,
     },
-    /// The centre's response, or a new version.
+    /// The centre sends its latest version, either in response to `Ask` or to propagate a write.
     Version {
-        /// The ticket of the request that the version responds to.
+        /// The ticket of the client request that this message responds to, if any.
         ticket: Option<Ticket>,
         /// The register.
         key: K,
         /// The version.
         version: Version<V>,
     },
-    /// A process has a version on disk.
+    /// A process tells the centre that it has stored a version durably.
     Acknowledge {
         /// The register.
         key: K,
-        /// The writes that led to the version.
+        /// The vector clock of the acknowledged version.
         includes: VectorClock,
     },
 }
@@ -241,7 +241,8 @@ impl<K: Data, V: Data, R: Rules> Protocol for TConnected<K, V, R> {
             Step::new(self, me, state, effects).on_input(input);
         };
         match input {
-            // Request timers can be numerous, so each is set and cancelled with its request.
+            // `with_timers` manages only the resend timer. There can be many request timers, so the
+            // handlers set and cancel those directly.
             Input::Timeout(Timer::Request(_)) => step(state, input, effects),
             _ => with_timers(state, State::resend_timer, input, effects, step),
         }
@@ -388,7 +389,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.send_all(others.filter(|other| *other != writer), &version);
     }
 
-    /// A process asks the centre for a version.
+    /// Handles `Ask` at the centre. Applies the enclosed write if it is new, and responds with the
+    /// latest version unless the message only repeats an old write.
     fn on_ask(&mut self, from: ProcessId, ticket: Option<Ticket>, key: K, own: Option<Write<V>>) {
         let applied = self.copy(&key).version.includes.number(from);
         let limit = &mut self.state.number_limit;
@@ -416,9 +418,9 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Handles a version from the centre. A response to a request that is no longer pending is
-    /// ignored, so that a model can discard late responses. The centre resends any version that the
-    /// process misses this way.
+    /// Handles a version from the centre. Ignores a response to a request that is no longer
+    /// pending, so that the model checker can discard such messages. No version is lost this way,
+    /// because the centre resends its latest version until it is acknowledged.
     fn on_version(&mut self, ticket: Option<Ticket>, key: K, version: Version<V>) {
         let is_late = ticket.is_some_and(|ticket| !self.state.pending.contains_key(&ticket));
         let mut copy = self.copy(&key);
@@ -449,10 +451,10 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// A process has a version on disk.
+    /// Stops resending a register to the sender if it has acknowledged the latest version.
     fn on_acknowledge(&mut self, from: ProcessId, key: &K, includes: &VectorClock) {
         let newest = self.copy(key).version.includes;
-        // An acknowledgement of a version beyond the centre's newest must be forged.
+        // Ignore a forged acknowledgement, which includes writes that the centre never applied.
         let is_possible = newest.includes(includes);
         if is_possible && !self.protocol.rules.is_newer(includes, &newest) {
             self.state.behind.remove(from, key);

@@ -7,20 +7,22 @@ use crate::replication::VectorClock;
 /// The rules of t-connected registers, as pure functions.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// Whether the centre applies a process's write `number`, having applied its writes up to
-    /// `applied`. A lower or equal number marks a duplicate or an overwritten write.
+    /// Whether the centre applies the write with this `number`. `applied` is the highest number
+    /// that it has applied from the same process. Any write up to that number is a duplicate or has
+    /// been overwritten.
     fn applies(&self, number: u64, applied: u64) -> bool {
         number > applied
     }
 
-    /// Whether `version` is newer than `held`, which means that it includes a write that `held`
-    /// lacks.
+    /// Whether `version` is newer than the stored version, `held`. It is if it includes a write
+    /// that the stored version lacks.
     fn is_newer(&self, held: &VectorClock, version: &VectorClock) -> bool {
         !held.includes(version)
     }
 
-    /// Whether a version with a process's writes up to `included` confirms its write `number`. The
-    /// process resends an unconfirmed write, and returns it to reads that time out.
+    /// Whether a version confirms a process's write with this `number`. `included` is the number of
+    /// the process's latest write in that version. Until the write is confirmed, the process keeps
+    /// resending it, and uses its value to answer reads that time out.
     fn is_included(&self, number: u64, included: u64) -> bool {
         number <= included
     }
