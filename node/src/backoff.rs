@@ -9,7 +9,7 @@ use crate::environment::{deadline_in, now, sleep};
 
 /// The pause before a retry when a node is down or there is no leader.
 const PAUSE: Duration = Duration::from_millis(20);
-/// The limit of the exponential back-off while nodes are overloaded.
+/// The longest pause, before jitter, that exponential back-off reaches while nodes are overloaded.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// The minimum time for an attempt. A write with less time would probably end with an unknown
 /// outcome.
@@ -20,14 +20,14 @@ pub(crate) fn has_time(deadline: Instant) -> bool {
     deadline_in(ATTEMPT_MIN) < deadline
 }
 
-/// How well a failed attempt explains why a request has failed.
+/// The ways in which an attempt can fail, ordered from least to most informative.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Clue {
-    /// The node is down, which a cluster tolerates.
+    /// The node is down. This explains little, because a cluster tolerates node failures.
     Unreachable,
     /// The node is up, but has not answered or is not the leader.
     Unanswered,
-    /// The node has given a reason.
+    /// The node has said why it cannot serve the request.
     Reason,
     /// The node or the client has refused the other's credentials.
     Denied,
@@ -44,20 +44,21 @@ impl Failures {
         self.0.push((node, clue, why));
     }
 
-    /// Whether this node denied access in the client's latest attempt there.
+    /// Whether the latest attempt to use `node` failed because access was denied.
     pub(crate) fn has_denied(&self, node: ProcessId) -> bool {
         (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
     }
 
     /// Whether at least one node has denied the request, and every other node has denied it or is
-    /// down. A single denial is not final, because only that node's certificate may have expired.
+    /// down. One denial is not enough, because its cause may be that node's own expired
+    /// certificate.
     pub(crate) fn is_denied_by_all(&self, nodes: usize) -> bool {
         let count = |clue| self.0.iter().filter(|(_, its, _)| *its == clue).count();
         let denied = count(Clue::Denied);
         denied > 0 && denied + count(Clue::Unreachable) >= nodes
     }
 
-    /// The most informative failure. The latest one wins a tie.
+    /// Describes the most informative failure, or the latest of several equally informative ones.
     pub(crate) fn cause(self) -> String {
         match self.0.into_iter().max_by_key(|(_, clue, _)| *clue) {
             Some((node, Clue::Reason, why)) => format!("node {}: {why}", node.0),
@@ -90,7 +91,7 @@ impl From<Instant> for Wait {
 pub(crate) struct Backoff {
     pause: Duration,
     deadline: Instant,
-    /// The node of each attempt that has timed out.
+    /// The nodes that have timed out, with one entry per timeout.
     silent: Vec<ProcessId>,
 }
 
@@ -103,8 +104,8 @@ impl Backoff {
         }
     }
 
-    /// Runs one attempt with the timeout `turn`. The timeout doubles each time that this node has
-    /// exceeded it, because the node may be slow rather than down.
+    /// Runs one attempt against `node`. The timeout starts at `turn`, and doubles each time this
+    /// node times out, because the node may be slow rather than down.
     pub(crate) async fn attempt<T, E, F: Future<Output = Result<T, E>>>(
         &mut self,
         node: ProcessId,
@@ -121,7 +122,7 @@ impl Backoff {
         answer
     }
 
-    /// Waits before the next attempt, with jitter, and leaves time for that attempt.
+    /// Sleeps for a randomised back-off period, shortened if needed to leave time for a retry.
     pub(crate) async fn pause(&mut self, is_overload: bool) {
         let pause = if is_overload { self.pause } else { PAUSE };
         self.pause = (2 * pause).min(PAUSE_MAX);

@@ -1,9 +1,9 @@
 //! Reserved values that add features to released formats.
 //!
-//! Released programs reject a hello, a frame or a command with anything that they do not know, and
-//! released public types cannot get new variants or fields. Each later feature therefore occupies
-//! a value that the released format allows, but that no released program produces. All of these
-//! values are on the wire or on disks, and must never change.
+//! Earlier releases reject any handshake message (*hello*), frame or command that they do not fully
+//! recognise, and released public types cannot gain variants or fields. Each new feature is
+//! therefore encoded as a value that the existing format allows, but that no earlier release
+//! produces. These values are sent over the network or stored on disk, so they must never change.
 
 use quorate::protocol::ProcessId;
 
@@ -13,13 +13,13 @@ pub const VERSION: u16 = 7;
 
 /// The first bytes of a hello, in every version.
 ///
-/// These bytes also begin the optional frame with a roster or settings that a node sends after its
-/// hello. In protocols that use this frame, no message begins with them. An older program therefore
-/// fails to decode the frame and closes the connection, and the node reconnects without sending it.
+/// After its hello, a node may send an extra frame with its roster or settings. That frame also
+/// begins with these bytes, unlike any message of the protocols that use it. An older peer
+/// therefore fails to decode the frame and disconnects, and the node reconnects without sending it.
 pub(crate) const NAME: &[u8] = b"quorate";
 
-/// The key under which the key-value store keeps its members. It is longer than any key or range
-/// bound that a node accepts from a client.
+/// The key under which the key-value store keeps the cluster membership. Clients cannot access it,
+/// because it is longer than any key or range bound that a node accepts.
 ///
 /// A membership update is encoded as a put of this key, because `Command` cannot get a new variant.
 /// Once the members have changed, each snapshot ends with a chunk that contains only this key.
@@ -30,13 +30,13 @@ pub(crate) static RESERVED_KEY: [u8; 1026] = [u8::MAX; 1026];
 /// other addition to the hello.
 pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
-/// A reserved request number that marks a response as a denial, because the services' answer types
-/// have no variant for one. The real request number and the reason follow it. Clients number their
-/// requests from 0, so they never reach this value.
+/// A reserved request number that marks a response as "access denied", which the services' response
+/// types cannot express. It is followed by the real request number and the reason. Clients number
+/// their requests from 0, so they never reach this value.
 pub(crate) const DENIAL: u64 = u64::MAX;
 
-/// The prefix that marks a denial in a refused hello or a `CallError`. Neither has a field for an
-/// error code.
+/// The prefix of the error text when a handshake or a call fails because access is denied. Neither
+/// a handshake refusal nor a `CallError` has a field for an error code.
 pub(crate) const DENIED: &str = "access denied: ";
 
 /// The prefix of a `CallError`'s text when the node runs on another cluster's store.

@@ -2,6 +2,6 @@
 
 use std::pin::Pin;
 
-/// A boxed future. Every package that awaits an `async fn` compiles it again, at its own level of
-/// optimisation. A function that returns this type is compiled only here.
+/// A boxed future. An `async fn` is compiled again in every crate that awaits it, at that crate's
+/// optimisation level. A function that returns this type instead is compiled only in this crate.
 pub(crate) type Compiled<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

@@ -1,4 +1,4 @@
-//! A blocking client, and a closed-loop measurement of throughput.
+//! A blocking client, and a closed-loop throughput benchmark.
 
 use std::cell::Cell;
 use std::fmt::{self, Display};
@@ -60,11 +60,11 @@ impl<P: Protocol> Client<P> {
     /// previous one is answered. `request` maps a sequence number, starting at 0, to a node and the
     /// request for that node. The clients share one thread, and one connection to each node.
     ///
-    /// Each client sends at least one request, and starts no further one after `duration`.
+    /// Each client sends at least one request, and stops sending once `duration` has elapsed.
     ///
     /// # Errors
     ///
-    /// The first error of any request.
+    /// If any request fails. The measurement stops at the first error.
     pub fn measure(
         &self,
         clients: NonZeroUsize,
@@ -95,9 +95,9 @@ impl<P: Protocol> Client<P> {
         })
     }
 
-    /// Runs a future to completion. The event loop is idle between calls, so it must first notice
-    /// any connections that were closed meanwhile. The first yield polls the sockets, and the
-    /// second runs their tasks.
+    /// Runs a future to completion. The event loop does not run between calls, so this first yields
+    /// twice to detect connections that have closed meanwhile: once to poll the sockets, and once
+    /// to run the connections' tasks.
     fn block_on<F: Future>(&self, future: F) -> F::Output {
         self.event_loop.block_on(async {
             yield_now().await;

@@ -11,7 +11,7 @@ use crate::storage;
 use crate::tls;
 use crate::transport::{self, Address, CallError, NotAnAddress};
 
-/// Why a deployment is invalid, a node does not run, or a request fails.
+/// An error in configuring a deployment, running a node, or sending a request.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -40,7 +40,7 @@ pub enum Error {
     /// The directory for a new cluster is not empty.
     #[error("{} is not empty: a new cluster needs an empty directory", .0.display())]
     NotEmpty(PathBuf),
-    /// A node's directory has no store, or one whose creation was interrupted.
+    /// A node's store is missing, or its creation was interrupted.
     #[error(
         "{} has no complete store: create the stores if the cluster is new. A node that has lost \
          its store must not rejoin, because it has forgotten what it acknowledged",
@@ -55,7 +55,7 @@ pub enum Error {
         /// The cause.
         error: Box<storage::Error>,
     },
-    /// A node's address can be reached from other machines.
+    /// A node's address is reachable from other machines, which requires `tls` or `allow_remote`.
     #[error(
         "{0} can be reached from other machines, but traffic is neither encrypted nor \
          authenticated: listen on 127.0.0.1, call `tls`, or call `allow_remote` on a trusted \
@@ -73,7 +73,7 @@ pub enum Error {
     /// A certificate or a key cannot be used.
     #[error(transparent)]
     Tls(#[from] tls::Error),
-    /// The system refuses a thread or a file descriptor.
+    /// The operating system cannot provide a thread or a file descriptor for the event loop.
     #[error("cannot start an event loop: {0}")]
     EventLoop(io::Error),
     /// A running node has failed.

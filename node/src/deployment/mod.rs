@@ -3,15 +3,16 @@
 //! A [`Deployment`] describes the cluster. Its methods block, so a program needs no async runtime,
 //! and must not call them from within one. `docs/your-own/tutorial.md` has a complete example.
 //!
-//! A client sends a [`Protocol::Request`] to a node, which submits it to its process. The response
-//! is the first later output of that process that answers the request. For redirects, sessions or
-//! batching, implement [`runtime::Service`](crate::runtime::Service) instead.
+//! Each node runs one process of the protocol. When a client sends a [`Protocol::Request`], the
+//! node submits it to that process, and responds with the next output that answers it. For
+//! redirects, sessions or batching, implement [`runtime::Service`](crate::runtime::Service)
+//! instead.
 //!
 //! # Stores
 //!
 //! [`Deployment::create`] creates the stores of all nodes at once, and [`Deployment::start`] never
-//! creates one. So a node that has lost its disk cannot rejoin with an empty one. Each store also
-//! identifies the others, and nodes refuse a peer whose store comes from another call of `create`.
+//! creates a store, so a node that has lost its disk cannot rejoin with empty state. Each store
+//! also records the ids of the others, so nodes refuse a peer whose store was created separately.
 
 use std::fmt::{self, Debug};
 use std::path::{Path, PathBuf};
@@ -50,13 +51,13 @@ pub struct Deployment<P: Protocol> {
     timeout: Duration,
     pending_max: usize,
     allows_remote: bool,
-    /// The directory with the certificates, and the name of the client.
+    /// The certificate directory and the client's name, if TLS is enabled.
     tls: Option<(PathBuf, String)>,
 }
 
 impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
-    /// A cluster with one node for each process. `addresses` are in the order of the processes'
-    /// ids. `answers` says whether an output is the response to a request.
+    /// Describes a cluster with one node per process. `addresses` must be ordered by process id.
+    /// The function `answers` returns whether a given output is the response to a given request.
     ///
     /// # Errors
     ///
@@ -114,8 +115,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         self
     }
 
-    /// Sets the number of pending requests at which a node refuses more: 1024 by default. A node
-    /// compares each output with every pending request.
+    /// Sets the maximum number of pending requests per node. The default is 1024. A high limit can
+    /// slow a node down, because it compares each output with every pending request.
     #[must_use]
     pub fn pending_max(mut self, count: usize) -> Self {
         self.pending_max = count;
@@ -134,8 +135,8 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     /// their [`Files`](crate::tls::Files) from `directory` when they start. Clients use the
     /// certificate of the named `client`, and need the role `write` for every request.
     ///
-    /// A node keeps a copy of the revocation list beside its store, and uses the copy if the list
-    /// is missing at start.
+    /// A node keeps a copy of the certificate revocation list beside its store, and uses that copy
+    /// if the original is missing at startup.
     #[must_use]
     pub fn tls(mut self, directory: impl AsRef<Path>, client: &str) -> Self {
         self.tls = Some((directory.as_ref().to_owned(), client.to_owned()));
@@ -152,18 +153,18 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
         stores::create(&self.name, self.nodes(), directory.as_ref())
     }
 
-    /// Starts a node on a thread of its own. `directory` contains the node's store, as after
-    /// [`create`](Self::create).
+    /// Starts a node on its own thread. `directory` is the parent directory of the node's store, as
+    /// in [`create`](Self::create).
     ///
     /// # Errors
     ///
-    /// If there is no such node, its store is missing, damaged, in use or another node's, or it
-    /// cannot listen on its address or use its certificate.
+    /// If the node does not exist, or cannot listen on its address or use its certificate. Also if
+    /// its store is missing, is damaged, is in use, or belongs to another node.
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
         Server::start(self, node, directory.as_ref())
     }
 
-    /// A client of this cluster. It connects to a node when it first sends a request there.
+    /// Creates a client for this cluster. The client connects to each node on demand.
     ///
     /// # Errors
     ///

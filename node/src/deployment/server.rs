@@ -79,8 +79,8 @@ impl Server {
         Ok(Self { stop, thread })
     }
 
-    /// Blocks for as long as the node runs. Killing the program is safe: it is a crash, from which
-    /// the node recovers at its next start.
+    /// Blocks until the node stops. It is safe to kill the program meanwhile: the node recovers at
+    /// its next start, as it would after a crash.
     ///
     /// # Errors
     ///

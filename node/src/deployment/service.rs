@@ -1,4 +1,4 @@
-//! The service that submits clients' requests unchanged, and responds with outputs.
+//! A service that passes client requests straight to the protocol, and responds with its outputs.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ pub(super) struct Service<P: Protocol> {
     deployment: Deployment<P>,
     /// The requests that are not yet submitted, oldest first.
     queued: VecDeque<Call<P::Request>>,
-    /// The submitted requests without a response, oldest first.
+    /// The requests that have been submitted but not yet answered, oldest first.
     pending: VecDeque<Call<P::Request>>,
 }
 
@@ -49,8 +49,8 @@ impl<P: Protocol + Send + 'static> runtime::Service<P> for Service<P> {
     type Request = Request<P::Request>;
 
     fn ask(&mut self, _: &P::State, client: &Arc<Outbox>, request: Self::Request) {
-        // Drop expired requests. A protocol need not answer every request, so unanswered ones would
-        // otherwise use up `pending_max`.
+        // Drop expired requests. A protocol need not answer every request, and unanswered ones
+        // would otherwise count towards `pending_max` forever.
         let timeout = self.deployment.timeout;
         let expired = (self.pending).partition_point(|call| elapsed(call.since) >= timeout);
         self.pending.drain(..expired);

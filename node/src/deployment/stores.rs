@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use super::{Error, PROTOCOL};
 use crate::storage::{self, Disks, Identity, Store, is_lost_and_found};
 
-/// Creates a store for each node, and records the incarnations of all stores in each.
+/// Creates a store for each node. Every store records the unique ids (incarnations) of all stores.
 pub(super) fn create(
     cluster: &str,
     nodes: impl Iterator<Item = ProcessId>,
@@ -33,8 +33,8 @@ pub(super) fn create(
     Ok(())
 }
 
-/// Opens a node's store, and checks that it belongs to a cluster of size `nodes`. Returns the store
-/// and the store incarnations of all nodes.
+/// Opens a node's store, and checks that it belongs to a cluster of size `nodes`. Also returns the
+/// unique id (incarnation) of every node's store.
 pub(super) fn open(
     cluster: &str,
     node: ProcessId,

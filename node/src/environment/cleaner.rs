@@ -22,6 +22,6 @@ pub(crate) fn drop_in_background(value: impl Send + 'static) {
     if simulator().is_some() {
         return;
     }
-    // A closed queue returns the value, and it is dropped here.
+    // If the queue is closed, `send` returns the value in its error, which is dropped here.
     let _ = GARBAGE.send(Box::new(value));
 }

@@ -1,4 +1,4 @@
-//! The operations on files that a store needs.
+//! The file system operations that a store needs.
 
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, DirEntry, File, Permissions};
@@ -20,7 +20,7 @@ pub enum Access {
     Write,
     /// The file is created if it is missing.
     Create,
-    /// The file is created or emptied. If it is locked, the error is `WouldBlock`.
+    /// The file is created or truncated. Opening it fails with `WouldBlock` if it is locked.
     Overwrite,
 }
 
@@ -28,7 +28,7 @@ pub enum Access {
 pub trait FileSystem: Sync {
     /// Creates a directory if it is missing, and lists its entries except `lost+found`.
     fn prepare_directory(&self, directory: &Path) -> io::Result<Vec<OsString>>;
-    /// Makes a directory and the names in it durable.
+    /// Makes a directory and its entries durable.
     fn sync_directory(&self, directory: &Path) -> io::Result<()>;
     /// Opens a file. A newly created file is accessible only to its owner.
     fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn Disk>>;
@@ -36,7 +36,7 @@ pub trait FileSystem: Sync {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Removes a file.
     fn remove(&self, path: &Path) -> io::Result<()>;
-    /// The device and the inode of a file.
+    /// The device and inode numbers of a file.
     fn file_id(&self, path: &Path) -> io::Result<(u64, u64)>;
     /// The length of a file.
     fn file_length(&self, path: &Path) -> io::Result<u64> {
@@ -51,9 +51,9 @@ pub trait FileSystem: Sync {
     fn copy_owner(&self, _from: &Path, _to: &Path) -> io::Result<()> {
         Ok(())
     }
-    /// The space that a file occupies.
+    /// The disk space allocated to a file, in bytes.
     fn occupied_bytes(&self, path: &Path) -> io::Result<u64>;
-    /// The free space on the disk of a directory.
+    /// The free space on the file system that contains `directory`, in bytes.
     fn free_bytes(&self, directory: &Path) -> io::Result<u64>;
 }
 
@@ -128,7 +128,8 @@ impl FileSystem for OsFiles {
 
     fn copy_owner(&self, from: &Path, to: &Path) -> io::Result<()> {
         let (model, found) = (fs::metadata(from)?, fs::symlink_metadata(to)?);
-        // Skip links. Otherwise the directory's owner could make root change the owner of any file.
+        // Skip symbolic and hard links. If this runs as root, the directory's owner could otherwise
+        // plant a link to take ownership of any file.
         if found.uid() == model.uid() || !found.is_file() || found.nlink() != 1 {
             return Ok(());
         }
@@ -137,8 +138,8 @@ impl FileSystem for OsFiles {
             return Err(io::Error::other("the file was replaced"));
         }
         file.set_permissions(Permissions::from_mode(model.mode() & 0o666))?;
-        // Only root can change the owner. Other users change only the group, through which they
-        // share the store.
+        // Only root can change the owner. For other users, fall back to changing the group, which
+        // is how they share a store with its owner.
         fchown(&file, Some(model.uid()), Some(model.gid()))
             .or_else(|_| fchown(&file, None, Some(model.gid())))?;
         file.sync_all()

@@ -1,10 +1,11 @@
-//! A node's resource usage, or *levels*. A simulator reads them to find leaks and unfinished jobs.
+//! Gauges (*levels*) of a node's resource usage, from which a simulator detects leaks and stuck
+//! jobs.
 
-/// The amount of one resource.
+/// A node's current usage of one resource.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Level {
-    /// The resource and its unit, as a plural noun.
+    /// A plural noun for what is counted, such as "waiting backups".
     pub name: &'static str,
     /// The current amount.
     pub amount: u64,
@@ -13,7 +14,7 @@ pub struct Level {
     pub at_rest: u64,
 }
 
-/// The levels of a node.
+/// A node's current usage of each tracked resource.
 #[derive(Debug, Default)]
 pub struct Levels(Vec<Level>);
 

@@ -17,7 +17,7 @@ impl<T: AsyncRead + Debug + Send + Sync + Unpin> Reader for T {}
 pub trait Writer: AsyncWrite + Debug + Send + Sync + Unpin {}
 impl<T: AsyncWrite + Debug + Send + Sync + Unpin> Writer for T {}
 
-/// One end of a connection.
+/// The receiving and sending halves of a connection.
 pub type Halves = (Box<dyn Reader>, Box<dyn Writer>);
 
 /// A connection that a listener has accepted.
@@ -26,13 +26,13 @@ pub type Halves = (Box<dyn Reader>, Box<dyn Writer>);
 pub enum Stream {
     /// A socket, which may carry TLS.
     Tcp(TcpStream),
-    /// A simulated connection in plain text.
+    /// A simulated connection, which is never encrypted.
     Simulated(Halves),
 }
 
 /// A source of connections, such as a [`TcpListener`].
 pub trait Accept: Debug + Send + Sync + 'static {
-    /// Polls for the next connection, and the address of its other end.
+    /// Polls for the next incoming connection, and returns it with the peer's address.
     fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(Stream, SocketAddr)>>;
 }
 

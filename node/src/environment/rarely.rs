@@ -7,8 +7,8 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use crate::locks::lock;
 
-/// Polls a future only after it has been woken. `select!` polls all its branches whenever one is
-/// woken, so each message would otherwise pay for every branch that waits for a rare event.
+/// Wraps a future so that it is polled again only after its own waker has fired. `select!` polls
+/// all branches whenever one is woken, which wastes time on those that wait for rare events.
 pub(crate) fn rarely<F: Future>(future: F) -> Rarely<F> {
     let signal = Signal {
         is_raised: AtomicBool::new(true),
@@ -21,11 +21,11 @@ pub(crate) fn rarely<F: Future>(future: F) -> Rarely<F> {
     }
 }
 
-/// The future of [`rarely`].
+/// The future returned by [`rarely`].
 pub(crate) struct Rarely<F> {
     future: Pin<Box<F>>,
     signal: Arc<Signal>,
-    /// A copy of the signal's waker, which can be compared without a lock.
+    /// A copy of `signal.task`, so that `poll` can detect a changed waker without taking the lock.
     task: Waker,
 }
 

@@ -1,4 +1,4 @@
-//! The interface of a simulator, and the choice between it and the operating system.
+//! The simulator interface, and functions that dispatch to a simulator or to the operating system.
 
 use std::cell::Cell;
 use std::io;
@@ -17,7 +17,7 @@ use super::tunable::Tunable;
 /// An operation that takes simulated time.
 pub type Pending<T> = Pin<Box<dyn Future<Output = T> + Send + Sync>>;
 
-/// An event inside a node that its service cannot observe.
+/// An internal event that a node reports to the simulator, because its service cannot observe it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Milestone {
@@ -25,14 +25,14 @@ pub enum Milestone {
     CheckpointBegun,
     /// A checkpoint or a snapshot has durably replaced the log.
     LogReplaced,
-    /// The node has ignored messages, because its disk is too far behind.
+    /// The node has dropped incoming messages, because too much data is waiting to be written.
     BacklogFull,
     /// The node has forwarded a request to the leader.
     Forwarded,
     /// The node has returned free space to the file system.
     FileShrunk,
-    /// A batch has continued in another segment of the log file, which happens only after
-    /// recycling.
+    /// A batch of records has been split across non-adjacent segments of the log file. This happens
+    /// only once segments are reused.
     BatchSplit,
     /// The node has postponed a snapshot or a checkpoint, because its disk lacks the space.
     BlobPostponed,
@@ -40,23 +40,23 @@ pub enum Milestone {
     Overloaded,
 }
 
-/// Replaces the operating system. Each method acts for the simulated process that is running.
+/// A simulated operating system. Each method applies to the simulated process that calls it.
 pub trait Simulator: FileSystem {
     /// The time on the machine's clock.
     fn now(&self) -> Instant;
     /// Waits until the machine's clock reaches `at`.
     fn sleep_until(&self, at: Instant) -> Pending<()>;
-    /// Waits for as long as one write and its sync take.
+    /// Waits for the simulated latency of one disk write and sync.
     fn wait_for_disk(&self) -> Pending<()>;
-    /// Waits until the worker thread with this name performs its next group of jobs.
+    /// Waits until the named worker thread is scheduled to run its next batch of jobs.
     fn wait_for_worker(&self, _name: &'static str) -> Pending<()> {
         self.wait_for_disk()
     }
-    /// The value of a size or a limit in this run.
+    /// The value to use for `tunable` in this simulation run.
     fn tune(&self, tunable: Tunable) -> usize {
         tunable.default
     }
-    /// Starts a task that ends with the process.
+    /// Spawns a task, which is dropped when the simulated process stops.
     fn spawn(&self, task: BoxFuture<'static, ()>);
     /// Listens on an address.
     fn bind(&self, address: &Address) -> io::Result<Listener>;
@@ -66,14 +66,15 @@ pub trait Simulator: FileSystem {
     fn cache_bytes(&self) -> Option<usize>;
     /// Records an event.
     fn reach(&self, milestone: Milestone);
-    /// Whether the simulator wants the node to [report](Self::report) its levels now. If not, the
-    /// simulator wakes `task` when it does.
+    /// Whether the node should [report](Self::report) its resource usage now. After returning
+    /// `false`, the simulator wakes `task` as soon as it wants a report.
     fn requests_levels(&self, _task: &Waker) -> bool {
         false
     }
-    /// Records the levels of the node.
+    /// Records the node's resource usage.
     fn report(&self, _levels: Levels) {}
-    /// The rules for roster decisions. Tests of the simulator substitute faulty rules.
+    /// The rules for membership decisions. Tests substitute faulty rules to check that the
+    /// simulator detects the resulting bugs.
     fn roster_rules(&self) -> &'static dyn Rules;
 }
 

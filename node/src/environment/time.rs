@@ -11,7 +11,7 @@ use super::simulator::{Pending, simulator};
 
 pub(crate) type Timer = Either<Sleep, Pending<()>>;
 
-/// A timeout has expired.
+/// The error returned when a timeout expires.
 #[derive(Debug)]
 pub struct Elapsed;
 
@@ -30,7 +30,7 @@ pub(crate) fn deadline_in(duration: Duration) -> Deadline {
     (now() + duration).into()
 }
 
-/// Waits for a duration, or forever if the clock cannot represent its end.
+/// Waits until `duration` has elapsed, or forever if the deadline would overflow the clock.
 pub fn sleep(duration: Duration) -> Timer {
     let end = now().checked_add(duration);
     end.map_or_else(|| Either::Right(Box::pin(pending()) as _), sleep_until)
@@ -43,7 +43,7 @@ pub(crate) fn sleep_until(at: Instant) -> Timer {
     }
 }
 
-/// Runs a future for at most this long.
+/// Runs a future until it completes or `duration` has elapsed.
 pub fn timeout<F: Future>(
     duration: Duration,
     future: F,

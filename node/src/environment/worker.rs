@@ -1,4 +1,4 @@
-//! A thread for blocking disk I/O. In a simulation it is a task.
+//! A worker thread for blocking disk I/O. In a simulation, an async task replaces the thread.
 
 use std::sync::mpsc::Receiver;
 use std::sync::{Arc, Mutex};
@@ -11,7 +11,7 @@ use super::simulator::simulator;
 use super::tasks::spawn;
 use crate::locks::lock;
 
-/// A function that performs a group of jobs with the worker's state. It must drain the group.
+/// A function that runs a batch of jobs on the worker's state. It must leave the vector empty.
 type Work<S, J> = fn(&mut S, &mut Vec<J>);
 
 /// A worker that performs queued jobs in order. Dropping the worker blocks until the queue is
@@ -34,8 +34,8 @@ struct Jobs<S, J> {
 }
 
 impl<S, J> Jobs<S, J> {
-    /// Moves waiting jobs into the group, up to `group_max`. Returns whether the group is
-    /// non-empty.
+    /// Moves queued jobs into `group`, until it holds `group_max` jobs or the queue is empty.
+    /// Returns whether there are any jobs to run.
     fn gather(&mut self) -> bool {
         let room = self.group_max - self.group.len();
         self.group.extend(self.queue.try_iter().take(room));
@@ -103,7 +103,7 @@ impl<S, J> Worker<S, J> {
         }
     }
 
-    /// Waits for the remaining jobs, and returns the state. `None` if the thread has panicked.
+    /// Waits for the remaining jobs. Returns the worker's state, or `None` if its thread panicked.
     pub(crate) fn join(&mut self) -> Option<S> {
         match self.0.take()? {
             Runner::Thread(thread) => thread.join().ok(),

@@ -20,8 +20,8 @@ fn required_role(operation: &Operation) -> ClientRole {
 
 /// Returns the caller if it may request the operation, and denies the request otherwise.
 ///
-/// If the client is authenticated, its self-chosen id is replaced by a hash of its name. The client
-/// therefore cannot use another client's sessions, or evade the eviction rule by using many ids.
+/// An authenticated client's self-chosen id is replaced by a hash of its name. The client therefore
+/// cannot use other clients' sessions, or get them evicted by posing as many different clients.
 pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Caller> {
     let caller = caller.require(required_role(operation))?;
     let id = match operation {
@@ -35,8 +35,9 @@ pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Cal
     Some(caller)
 }
 
-/// Like [`authorise`], for a cluster that can change its members. A node may register its own
-/// store. A member may also forward operations, which it has authorised itself.
+/// Like [`authorise`], but the caller may also be a node. A node may read the membership, and
+/// register its own store when it joins. A member may also forward operations from its clients,
+/// which it has already authorised.
 pub(super) fn authorise_call(caller: Caller, call: &mut Call, roster: &Roster) -> Option<Caller> {
     let Some(&Principal::Node(from)) = caller.principal() else {
         return match call {

@@ -11,14 +11,14 @@ use crate::runtime::{Assembly, Error, NodeSettings, Site};
 use crate::storage::DiskSpace;
 use crate::transport::Peers;
 
-/// The time that a peer is given to complete a handshake after it has begun to dial a new node.
+/// The extra time that a new node waits before campaigning, so that peers can finish handshakes.
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
-/// The most slots that a Multi-Paxos server commits before it records them as chosen. After a
-/// restart, it must learn from its peers that the unrecorded slots are chosen.
+/// The maximum number of slots that a Multi-Paxos server commits before it persists its commit
+/// index. After a restart, it must learn again from its peers that any later slots are chosen.
 const UNMARKED_MAX: u64 = 32;
 
-/// The settings of a node of the key-value store.
+/// The settings of a key-value node.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct MemberSettings {
@@ -26,16 +26,16 @@ pub struct MemberSettings {
     pub service: KeyValueSettings,
     /// The protocol's flow control.
     pub limits: Limits,
-    /// The free space of the node's disk.
+    /// Tracks the free space on the node's disk.
     pub disk: DiskSpace,
-    /// If the node was added to an existing cluster, a roster that records its join.
+    /// A roster that shows that this node has joined, if it was added to an existing cluster.
     pub joined: Option<Roster>,
     /// New addresses for the members. The change of addresses may not be committed yet.
     pub relocation: Option<Relocation>,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
-    /// The listener's address, and the version of the roster that assigned it. The listener moves
-    /// if a later roster assigns another address. With `None`, it never moves.
+    /// The listening address, and the version of the roster that assigned it. The node rebinds if a
+    /// later roster assigns it another address. If this is `None`, the node never rebinds.
     pub listens_at: Option<(Address, u64)>,
     /// The newest roster that the node found during startup.
     pub(super) found: Option<Roster>,
@@ -46,8 +46,9 @@ impl Default for MemberSettings {
         Self {
             service: KeyValueSettings::default(),
             limits: Limits {
-                // Stay well below `backlog_max`, so that a burst of writes alone cannot make a
-                // leader drop its followers' messages.
+                // A node drops incoming messages once its disk backlog reaches `backlog_max`. Stay
+                // well below that, so that a burst of writes alone cannot cut a leader off from its
+                // followers.
                 uncommitted_bytes_max: NodeSettings::default().backlog_max / 4,
                 // Keep this small, because a lagging follower may receive and apply all in-flight
                 // entries in one iteration of its event loop.
@@ -64,7 +65,7 @@ impl Default for MemberSettings {
     }
 }
 
-/// Builds a node of the key-value store, whose cluster can change its members.
+/// Builds a key-value node that runs Raft and supports membership changes.
 ///
 /// If a new node's store is not listed in [`Site::disks`], it may be an empty replacement for a
 /// lost store. The node therefore does not campaign until the members of any existing cluster have
@@ -106,9 +107,9 @@ pub async fn assemble(
     site.assemble_with(disks, Some(peers), protocol, service)
 }
 
-/// Builds a node of the key-value store on Multi-Paxos. The site's handshake must be
-/// [`MULTI_PAXOS`](super::MULTI_PAXOS). The members are fixed, so of the settings only `service`,
-/// `limits` and `disk` apply.
+/// Builds a key-value node that runs Multi-Paxos. `site.handshake` must be
+/// [`MULTI_PAXOS`](super::MULTI_PAXOS). The membership is fixed, so only the `service`, `limits`
+/// and `disk` settings apply.
 ///
 /// # Errors
 ///

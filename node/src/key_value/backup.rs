@@ -29,14 +29,14 @@ const VERSION: u8 = 1;
 /// The maximum size of a part, in bytes.
 const PART_MAX: usize = 8 << 20;
 
-/// A map as it was at one index.
+/// A copy of all key-value pairs as of one log index.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Backup {
     /// The name of the cluster.
     pub cluster: String,
     /// The backup's index, number of keys and hash.
     pub summary: Summary,
-    /// The parts of the map.
+    /// The key-value pairs, split into chunks.
     pub chunks: Vec<Chunk>,
 }
 
@@ -79,7 +79,7 @@ pub enum BackupError {
 }
 
 impl Backup {
-    /// Creates a backup of a map whose last applied entry is `index`.
+    /// Creates a backup of `map`. `index` is the log index of the last entry applied to the map.
     pub(super) fn of(cluster: String, map: &Map, index: Index) -> Self {
         let (summary, chunks) = contents(map, index);
         Self {
@@ -89,7 +89,7 @@ impl Backup {
         }
     }
 
-    /// Whether the parts are those that the summary describes.
+    /// Whether the chunks match the key count and the hash in the summary.
     fn is_whole(&self) -> bool {
         let map = Map::restore(&self.chunks);
         map.is_some_and(|map| {
@@ -101,7 +101,7 @@ impl Backup {
     ///
     /// # Errors
     ///
-    /// If the parts are not those that the summary describes, or the file cannot be written.
+    /// If the chunks do not match the summary, or the file cannot be written.
     pub fn write(&self, file: &mut impl Write) -> Result<(), BackupError> {
         if !self.is_whole() {
             return Err(BackupError::Damaged);
@@ -178,7 +178,7 @@ impl Backup {
         store.write(batch)
     }
 
-    /// Like [`Backup::restore`], for a node of Multi-Paxos.
+    /// Like [`Backup::restore`], but for a Multi-Paxos node.
     ///
     /// # Errors
     ///
@@ -209,8 +209,8 @@ impl Backup {
     }
 }
 
-/// The summary and chunks of a map whose last applied entry is `index`. The chunks share the map's
-/// pages.
+/// Returns the summary and the chunks for a backup of `map` at log index `index`. The chunks share
+/// memory with the map instead of copying it.
 pub(super) fn contents(map: &Map, index: Index) -> (Summary, Vec<Chunk>) {
     let summary = Summary {
         index,

@@ -1,4 +1,4 @@
-//! The backups that a leader serves to clients, one at a time.
+//! Serves backups to clients. The leader holds only one backup at a time.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use super::waiting::WaitingClient;
 use super::{Answer, Chunk, Refusal, Replica, Summary};
 use crate::environment::{Levels, elapsed, now};
 
-/// The time after which a backup is dropped, if the client requests no further part.
+/// How long a backup is kept after the client's most recent request for it.
 const DROPPED_AFTER: Duration = Duration::from_secs(60);
 /// The idle time after which another backup may replace an unfinished one.
 const REPLACED_AFTER: Duration = Duration::from_secs(3);
@@ -41,12 +41,12 @@ impl BackupSource {
         elapsed(self.requested) > DROPPED_AFTER
     }
 
-    /// Whether a client is still copying this backup, so that no other may replace it.
+    /// Whether a client is still downloading this backup, in which case it must not be replaced.
     fn is_busy(&self) -> bool {
         !self.is_complete && elapsed(self.requested) < REPLACED_AFTER
     }
 
-    /// The answer to a client that begins the backup.
+    /// The response to `BeginBackup`.
     fn begun(&self) -> Answer {
         Answer::Backup {
             summary: self.summary,
@@ -66,8 +66,8 @@ impl BackupSource {
 
 #[derive(Debug, Default)]
 pub(super) struct Backups {
-    /// The clients whose linearizable read has succeeded in this iteration of the event loop, each
-    /// with the number of its backup.
+    /// The backup requests that a linearizable read has confirmed in this iteration of the event
+    /// loop, as pairs of backup id and client.
     confirmed: Vec<(u64, WaitingClient)>,
     source: Option<BackupSource>,
 }
@@ -83,7 +83,7 @@ impl Backups {
         levels.at_most("idle seconds of a backup", idle, DROPPED_AFTER.as_secs());
     }
 
-    /// Begins the confirmed backups, and drops an abandoned one.
+    /// Drops the current backup if its client has abandoned it, and answers the confirmed requests.
     pub(super) fn update(&mut self, state: &Replica<'_>) {
         self.source.take_if(|source| source.is_abandoned());
         for (number, client) in self.confirmed.drain(..) {

@@ -71,7 +71,7 @@ impl Client {
         )
     }
 
-    /// Like [`Client::new`], for a cluster of Multi-Paxos. Such a cluster has no membership
+    /// Like [`Client::new`], but for a Multi-Paxos cluster, which does not support membership
     /// requests.
     ///
     /// # Panics
@@ -111,15 +111,16 @@ impl Client {
         Self { turn, ..self }
     }
 
-    /// Connects with these credentials, or in plain text if there are none.
+    /// Sets the TLS credentials. With `None`, connections are not encrypted.
     #[must_use]
     pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
         self.router.calls = self.router.calls.with_tls(tls);
         self
     }
 
-    /// Sets the expected store incarnations of the cluster's initial nodes. The client refuses a
-    /// node that reports different ones. Adopting a roster also sets them.
+    /// Sets the unique ids (incarnations) of the stores with which the cluster was created. The
+    /// client refuses a node that reports different ids. It also learns them from any roster it
+    /// adopts.
     #[must_use]
     pub fn with_disks(self, disks: Disks) -> Self {
         self.router.calls.expect_disks(disks);
@@ -161,7 +162,7 @@ impl Client {
         }
     }
 
-    /// The newest roster that the client finds while it looks for a leader.
+    /// Asks the leader for its roster, and returns the newest roster received from any node.
     pub(super) async fn find_roster(&self) -> Option<Roster> {
         let of_leader = self.overview().await.map(|overview| overview.roster);
         self.router.roster().or(of_leader.ok())
@@ -201,8 +202,8 @@ impl Client {
                 sequence: 0,
             }),
             Ok(other) => Err(CallError::senseless(&other)),
-            // An unused session is harmless, so report the request as not done even if it may have
-            // opened one.
+            // The request may have opened a session, but an unused session is harmless, so report a
+            // definite failure.
             Err(Failed { why, .. }) => Err(CallError::not_done(why)),
         }
     }
@@ -244,8 +245,8 @@ impl Client {
         }
     }
 
-    /// Transfers leadership to the node `to`, or with `None` to the first follower that has the
-    /// whole log. Returns the new leader.
+    /// Transfers leadership, and returns the new leader. If `to` is `None`, the target is the first
+    /// follower to have the whole log.
     ///
     /// # Errors
     ///
@@ -283,8 +284,8 @@ impl Client {
         })
     }
 
-    /// Copies one part of a backup. Only this node has the backup, so the attempt may use the whole
-    /// timeout.
+    /// Downloads one part of a backup. No other node has the backup, so there is no per-attempt
+    /// timeout after which to try another.
     fn copy_part(
         &self,
         node: ProcessId,
@@ -306,8 +307,7 @@ impl Client {
                         return Err(CallError::not_done(Trouble::Refused(refusal)));
                     }
                     Ok(other) => return Err(CallError::senseless(&other)),
-                    // Retry, because the connection may have broken while the node still has the
-                    // backup.
+                    // Retry, because the node keeps the backup even if the connection breaks.
                     Err(why) if has_time(deadline) && !why.is_denied() => {
                         backoff.pause(why.is_overload()).await
                     }
@@ -330,7 +330,7 @@ impl Client {
         }
     }
 
-    /// Sends one request over an operator connection.
+    /// Sends one request over an operator connection, which is exempt from the node's client limit.
     fn inspect(
         &self,
         node: ProcessId,
@@ -354,7 +354,7 @@ impl Client {
         })
     }
 
-    /// The nodes that were given to [`Client::new`]. They may have been removed since.
+    /// The nodes that were passed to [`Client::new`]. Some may no longer be members.
     pub fn nodes(&self) -> impl Iterator<Item = (ProcessId, &Address)> {
         self.router.calls.nodes()
     }
@@ -386,7 +386,7 @@ impl Client {
         }
     }
 
-    /// Repeats a call until the leader has a final response, or the deadline has passed.
+    /// Retries a call until the leader gives a final response, or the deadline passes.
     fn call<'a>(
         &'a self,
         call: &'a Call,
@@ -406,8 +406,8 @@ impl Client {
                     Err(why) => Trouble::NoAnswer(why),
                 };
                 is_unknown |= trouble.is_unknown();
-                // If the leader has aborted the transfer, earlier attempts have failed too, so the
-                // outcome is no longer unknown.
+                // If the leader has aborted a leadership transfer, earlier attempts at it have
+                // failed too, so the outcome is no longer unknown.
                 is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
                 let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
                 let is_final = has_ended
@@ -458,7 +458,7 @@ impl Client {
 }
 
 impl Session {
-    /// The client whose session this is.
+    /// The client that opened this session.
     pub fn client(&self) -> &Arc<Client> {
         &self.client
     }
@@ -488,8 +488,8 @@ impl Session {
                 // The session has expired. The command was not applied, so retry it in a new
                 // session.
                 Err(failed) if failed.has_ended && !failed.is_unknown && has_time(deadline) => {
-                    // Back off on a second expiry: too many clients are evicting each other's new
-                    // sessions.
+                    // Back off if the new session has expired too, which suggests that too many
+                    // clients are evicting each other's sessions.
                     if std::mem::replace(&mut is_reopened, true) {
                         backoff.pause(true).await;
                     }
@@ -570,7 +570,7 @@ impl From<Failed> for CallError {
 enum Trouble {
     NoAnswer(NoAnswer),
     Refused(Refusal),
-    /// The leader has not finished a membership change.
+    /// The leader has not yet finished the membership change.
     Pending,
 }
 

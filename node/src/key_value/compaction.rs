@@ -1,8 +1,8 @@
 //! Schedules snapshots, and drives the compaction of the log.
 //!
-//! The server captures a snapshot in memory, and the node writes it in the background. The server
-//! compacts its log only after the snapshot is durable, and keeps the entries committed meanwhile.
-//! The Raft instance `snapshot-first` models these two steps separately.
+//! The protocol captures a snapshot in memory, and the node writes it in the background. Once the
+//! snapshot is durable, the protocol compacts its log, but keeps the entries committed meanwhile.
+//! The Raft model's `snapshot-first` instance checks these as two separate steps.
 
 use std::any::Any;
 use std::time::Instant;
@@ -15,8 +15,8 @@ use super::{Command, Map, Replica, ReplicatedLog};
 use crate::environment::{Levels, drop_in_background, now};
 use crate::storage::DiskSpace;
 
-/// The range and total size of the committed entries that no snapshot covers. Even a tiny command
-/// counts as at least the size of an entry in memory.
+/// The index range and total size of the committed entries that no snapshot covers yet. An entry
+/// counts as at least `size_of::<Entry>()` bytes, however small its command is.
 #[derive(Debug, Default)]
 struct Uncompacted {
     after: Index,
@@ -52,7 +52,7 @@ enum Phase {
     None,
     /// A snapshot is due, but has not been requested yet.
     Begins,
-    /// The snapshot has been requested from the server.
+    /// The protocol has been asked to take the snapshot.
     Requested,
     /// The snapshot is being written to the disk.
     Writes,
@@ -67,13 +67,13 @@ pub(super) struct Compaction {
     uncompacted: Uncompacted,
     /// The size of the uncompacted entries, in bytes, at which the next snapshot is requested.
     threshold: u64,
-    /// Keeps the compacted entries alive during the step, so that a background thread frees them
-    /// instead of the event loop.
+    /// A reference that keeps the log entries alive while the protocol discards them, so that they
+    /// can be freed on a background thread instead of the event loop.
     compacted: Option<Box<dyn Any + Send>>,
     reclaim: Reclaim,
     /// The size of the keys and values when the latest snapshot was requested, in bytes.
     live: u64,
-    /// The earliest time at which a postponed snapshot is compared with the map again.
+    /// The earliest time at which `has_shrunk` may measure the map again.
     next_comparison: Instant,
 }
 
@@ -118,7 +118,8 @@ impl Compaction {
         }
     }
 
-    /// Whether a new snapshot would be smaller than the latest one, and might fit on the disk.
+    /// Whether the map has shrunk since the latest snapshot was requested. If that snapshot was
+    /// postponed for lack of disk space, a new one might fit.
     fn has_shrunk(&mut self, state: &Replica<'_>) -> bool {
         if now() < self.next_comparison {
             return false;
@@ -147,9 +148,9 @@ impl Compaction {
         }
     }
 
-    /// Returns the record of the requested snapshot, and the durable state after that record. The
-    /// snapshot can be stored in advance, because it covers only committed entries, which no later
-    /// record changes.
+    /// Returns the requested snapshot as a record, and the durable state that results from applying
+    /// it. The snapshot can be written before the log is compacted, because it covers only
+    /// committed entries, which never change.
     pub(super) fn prepare<L: ReplicatedLog>(
         &mut self,
         log: &L,

@@ -16,7 +16,7 @@ use super::{Answer, Command, Operation, Query, Refusal};
 pub struct Overview {
     /// The leader.
     pub leader: ProcessId,
-    /// The committed members.
+    /// The latest committed membership.
     pub roster: Roster,
     /// The progress of each voter and learner.
     pub progress: BTreeMap<ProcessId, Progress>,
@@ -51,8 +51,8 @@ pub(super) enum Request<C = Call> {
     BeginBackup(u64),
     CopyPart(u64, u64),
     Hashes,
-    /// The version of the client's roster, and its call. A node with a newer roster returns that
-    /// roster instead of serving the call.
+    /// A call, preceded by the version of the client's roster. A node with a newer roster returns
+    /// that roster instead of serving the call.
     Versioned(u64, C),
 }
 
@@ -64,7 +64,7 @@ pub(super) enum Call {
 }
 
 impl Request {
-    /// The version of the client's roster, if the client keeps one, and the call.
+    /// Splits the request into the client's roster version, if it sent one, and the call.
     pub(super) fn into_parts(self) -> (Option<u64>, Call) {
         let operation = match self {
             Self::Versioned(version, call) => return (Some(version), call),
@@ -90,7 +90,7 @@ pub(super) enum Response {
     /// The node has a newer roster than the client, and has ignored the call.
     Outdated(Box<Roster>),
     Overview(Box<Overview>),
-    /// The change is committed for this member. A learner may still have to catch up.
+    /// The change to this member is committed. A new learner may still have to catch up.
     Accepted(ProcessId),
     /// The leader cannot give a final response yet, so the client should repeat the call.
     Pending,

@@ -1,5 +1,5 @@
-//! Forwards requests to the leader. This serves clients that know only the addresses in their
-//! cluster file, when the leader is at none of them.
+//! Forwards requests to the leader. Some clients know only the addresses in their cluster file, so
+//! they cannot be redirected to a leader that has any other address.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::window::count_shed;
 
 /// The maximum number of forwarded requests that may await the leader's response.
 const PENDING_MAX: Tunable = Tunable::new("forwarded requests", 1, 1 << 10);
-/// The time after which a forwarded request has an unknown outcome.
+/// How long to wait for the leader's response to a forwarded request.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
@@ -36,13 +36,13 @@ impl Forwarder {
         }
     }
 
-    /// The number of requests that wait for the leader.
+    /// The number of forwarded requests that the leader has not answered yet.
     pub(super) fn pending(&self) -> usize {
         PENDING_MAX.get().abs_diff(self.slots.available_permits())
     }
 
-    /// Forwards an operation to the leader, and relays the response to the caller. Nodes that are
-    /// not in `listed` are removed from the response.
+    /// Forwards an operation to the leader, and relays the response to the caller. `listed` holds
+    /// the nodes whose addresses the caller knows. Any others are removed from the response.
     pub(super) fn forward(
         &self,
         (leader, address): (ProcessId, &Address),

@@ -1,8 +1,8 @@
-//! The replicated state of the key-value store: its pairs and its members.
+//! The replicated state: the key-value pairs and the cluster membership.
 //!
-//! A configuration entry is a command of the state machine, so no released format needs a new
-//! variant, and a snapshot carries the membership as state. [`Map`] wraps [`WithMembers`], and adds
-//! only an encoding.
+//! Membership changes are ordinary state machine commands, and snapshots store the membership as
+//! ordinary state, so no released format needs a new variant. [`WithMembers`] implements this.
+//! [`Map`] wraps it, and only defines how the membership is encoded.
 
 use bytes::Bytes;
 use quorate::raft::{Encoding, Membership, StateMachine, WithMembers};
@@ -44,7 +44,7 @@ impl Map {
         self.len() == 0
     }
 
-    /// The size of all keys and values, in bytes. This visits every page.
+    /// The total size of all keys and values, in bytes. Takes time linear in the size of the map.
     pub(super) fn bytes(&self) -> u64 {
         self.0.machine.bytes()
     }
@@ -173,7 +173,7 @@ fn encode(value: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(value).expect("numbers, strings and maps have an encoding")
 }
 
-/// The value of a pair, if the pair has the reserved key.
+/// Decodes `value` if `key` is the reserved key. Returns `None` for any other key.
 #[cold]
 fn decode<T: DeserializeOwned>(key: &[u8], value: &[u8]) -> Option<T> {
     (key == RESERVED_KEY).then(|| postcard::from_bytes(value).ok())?
