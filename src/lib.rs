@@ -33,8 +33,8 @@
 //! threads. The crate is `no_std`.
 //!
 //! A protocol writes two kinds of record. A *forced* record must be durable before any later
-//! message or output leaves the process. A *lazy* record becomes durable in order too, but no
-//! message or output waits for it.
+//! message or output leaves the process. A *lazy* record has no such requirement. Records of
+//! both kinds become durable in the order in which they were written.
 //!
 //! # The driver contract
 //!

@@ -15,7 +15,7 @@ use super::staleness::{self, LastWrites};
 use super::verdict::{Finding, Stop};
 use super::{causal, guarantees, linearizability, orders, two_atomic};
 
-/// Decides whether the operations satisfy the model. A violation is not minimised.
+/// Decides whether the operations satisfy the model, without minimising any violation it finds.
 pub(super) fn find<S: Specification>(
     consistency: Consistency,
     specification: &S,
@@ -31,12 +31,11 @@ pub(super) fn find<S: Specification>(
             operations,
             budget,
         )?),
-        // Objects other than registers need a search.
+        // Registers have a specialised procedure. Other objects need a general search.
         Pram => match Registers::new(specification, operations) {
             Some(registers) => Ok(registers.find(budget, causal::pram)?),
             None => Ok(orders::pram(specification, operations, budget)?),
         },
-        // Objects other than registers need a search.
         Causal | CausalConvergence | CausalMemory => {
             let Some(registers) = Registers::new(specification, operations) else {
                 let explained = match consistency {

@@ -1,10 +1,10 @@
 //! Histories of read/write registers, with values interned as integers.
 //!
 //! A read's *source* is the write that it reads from. If each value is written once, the sources
-//! are known, and a consistency model reduces to the acyclicity of some order. Otherwise any write
-//! of the same value may be the source, and the history satisfies a model if it does for some
-//! choice of sources. This is valid because registers are data independent (Bouajjani et al. 2017,
-//! section 4).
+//! are known, and checking a consistency model amounts to checking a graph for cycles. Otherwise
+//! any write of the same value may be the source, and it is enough that one choice of sources
+//! satisfies the model. This is valid because registers are data independent: they treat all values
+//! alike (Bouajjani et al. 2017, section 4).
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -22,7 +22,7 @@ pub(super) type Value = u32;
 
 pub(super) const INITIAL: Value = 0;
 
-/// An operation of a register.
+/// A read or a write of a register.
 #[derive(Clone, Debug)]
 pub(super) struct Op {
     /// The session, numbered from 0. A write with an unknown outcome gets its own session, because
@@ -32,7 +32,7 @@ pub(super) struct Op {
     client: Session,
     /// The immediate predecessor in session order.
     pub follows: Option<usize>,
-    /// Its register, numbered from 0.
+    /// The register that is accessed, numbered from 0.
     pub object: usize,
     pub is_write: bool,
     pub value: Value,
@@ -42,14 +42,14 @@ pub(super) struct Op {
 }
 
 impl Op {
-    /// Whether it returned before the other was invoked.
+    /// Whether this operation returned before `other` was invoked.
     pub fn precedes(&self, other: &Self) -> bool {
         self.returned
             .is_some_and(|returned| returned < other.invoked)
     }
 }
 
-/// A history of registers. Operations are named by their index in `ops`.
+/// A history of register operations, which are identified by their indices in `ops`.
 #[derive(Clone, Debug)]
 pub(super) struct Registers {
     pub ops: Vec<Op>,
@@ -65,7 +65,8 @@ pub(super) struct Registers {
 /// of the initial value.
 pub(super) type Sources = Vec<Option<usize>>;
 
-/// The orders that show that a history satisfies a model, or `None` if it does not.
+/// Orderings of the operations that prove that a history satisfies a model, or `None` if none
+/// exist.
 pub(super) type Orders = Option<Vec<Vec<usize>>>;
 
 impl Registers {
@@ -137,7 +138,7 @@ impl Registers {
         self.restricted(&is_kept).0
     }
 
-    /// Returns the subhistory of the kept operations, and their indices in `self`.
+    /// Returns the subhistory that `is_kept` selects, and its operations' indices in `self`.
     fn restricted(&self, is_kept: &[bool]) -> (Self, Vec<usize>) {
         let kept: Vec<usize> = (0..self.ops.len()).filter(|op| is_kept[*op]).collect();
         let new = |op: usize| kept.partition_point(|other| *other < op);
@@ -172,7 +173,7 @@ impl Registers {
         core::iter::successors(self.ops[op].follows, |op| self.ops[*op].follows)
     }
 
-    /// Whether an operation comes after another in session order.
+    /// Whether the first operation comes after the second in session order.
     pub fn is_later(&self, op: usize, than: usize) -> bool {
         self.ops[op].client == self.ops[than].client && self.ops[than].precedes(&self.ops[op])
     }
@@ -182,8 +183,8 @@ impl Registers {
         ops.into_iter().map(|op| self.places[op]).collect()
     }
 
-    /// The possible sources of each read: the writes of its value to its register, and `None` if it
-    /// returned the initial value.
+    /// Maps each read to its possible sources: the writes of the same value to the same register.
+    /// The list also contains `None` if the read returned the initial value.
     pub fn candidates(
         &self,
         budget: &mut Budget,
@@ -215,8 +216,8 @@ impl Registers {
         Ok(candidates.values().all(|sources| sources.len() <= 1))
     }
 
-    /// Tries each choice of sources until `explain` finds orders for one. The history passed to
-    /// `explain` omits the unread writes with an unknown outcome.
+    /// Calls `explain` with each choice of sources, until it finds a valid ordering. The history
+    /// passed to `explain` omits writes that have an unknown outcome and were never read.
     pub fn find(
         &self,
         budget: &mut Budget,
@@ -264,8 +265,8 @@ impl Registers {
         }
     }
 
-    /// The violation for a read without a possible source: the read and all writes of its value.
-    /// Any such write comes later in the read's own session.
+    /// Builds the counterexample for a read that has no possible source. It consists of the read
+    /// and any writes of the same value, all of which come later in the read's own session.
     pub fn thin_air(&self, read: usize) -> Vec<usize> {
         let writes = self.writes_of(self.ops[read].object);
         let mut ops: Vec<usize> = writes
@@ -276,8 +277,8 @@ impl Registers {
         self.places(ops)
     }
 
-    /// Omits the unread writes with an unknown outcome, which may never have taken effect. Returns
-    /// the subhistory, its sources, and its operations' indices in `self`.
+    /// Omits writes that have an unknown outcome and were never read, since they may not have taken
+    /// effect. Returns the subhistory, its sources, and its operations' indices in `self`.
     fn without_unseen(&self, sources: &Sources) -> (Self, Sources, Vec<usize>) {
         let mut is_seen: Vec<bool> = self.ops.iter().map(|op| op.returned.is_some()).collect();
         for source in sources.iter().flatten() {

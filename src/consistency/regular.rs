@@ -12,15 +12,16 @@ use super::registers::{INITIAL, Op, Orders, Registers, Sources, Value};
 use super::search::Budget;
 use super::verdict::{Explanation, Finding, Stop, WrongPart};
 
-/// Whether reads agree on the order of writes. With a single writer there is no difference.
+/// Whether all reads must agree on the order of writes. This matters only with multiple writers.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Agreement {
     /// Weak regularity (MWRegWeak). Each read may order the writes differently, provided that the
     /// order respects real time. The read returns the last write before it in that order.
     None,
-    /// Strong regularity (MWRegWO, for write order). All reads use the same order. The paper
-    /// requires any two reads to agree on the writes that began before both returned. These sets of
-    /// writes are nested, so the order of the largest set serves for all reads.
+    /// Strong regularity (MWRegWO, where WO means write order). All reads use the same order. Shao
+    /// et al. only require each pair of reads to agree on the writes that began before both
+    /// returned. That is equivalent, because these sets of writes are nested, so the order of the
+    /// largest set works for all reads.
     OnWrites,
 }
 
@@ -47,8 +48,8 @@ pub(super) fn find(
         moments
     };
     let (invoked, returned) = (moments(|write| write.invoked), moments(end));
-    // A read overlaps a write if more writes began by its response than ended before its
-    // invocation.
+    // Count the writes that had begun when the read returned, and those that had ended before it
+    // was invoked. The difference is the number of writes that overlap the read.
     let overlaps_write = |read: &Op| {
         invoked.partition_point(|moment| *moment <= end(read))
             > returned.partition_point(|moment| *moment < read.invoked)
@@ -72,7 +73,7 @@ fn end(op: &Op) -> Moment {
     op.returned.unwrap_or(Moment::MAX)
 }
 
-/// Writes sorted by one endpoint (invocation or response), with a running maximum of the other.
+/// Writes sorted by invocation time, with a running maximum of their response times, or vice versa.
 struct ByMoment(Vec<At>);
 
 /// An entry of [`ByMoment`]. `moment` is the sort key, `latest` is the running maximum, and `write`
@@ -130,8 +131,9 @@ fn weak(registers: &Registers) -> Finding {
     let mut reads_from = Vec::new();
     for read in registers.reads() {
         let op = &ops[read];
-        // Compare two writes. `last` began last among those that precede the read. `source` ended
-        // last among those that the read may have observed.
+        // `last` is the latest write to begin among those that precede the read. `source` is the
+        // latest to end among those that the read may have observed. The read is stale if `source`
+        // ended before `last` began.
         let last = ended.before(op.invoked).last();
         let writes = of_value.get(&op.value).map(|writes| writes.until(end(op)));
         let source = writes.and_then(<[At]>::last);
@@ -160,8 +162,8 @@ fn weak(registers: &Registers) -> Finding {
     })
 }
 
-/// Finds one order of the writes for all reads. A read's source must follow every other write that
-/// precedes the read.
+/// Finds a single write order that explains all reads. In this order, a read's source must follow
+/// every other write that returned before the read began.
 fn strong(registers: &Registers, sources: &Sources) -> Orders {
     let ops = &registers.ops;
     let mut writes: Vec<usize> = (0..ops.len()).filter(|op| ops[*op].is_write).collect();
@@ -202,7 +204,7 @@ fn each_after(after: &[usize]) -> Option<Vec<usize>> {
             }
         }
         if !is_done[first] {
-            // Every unplaced index waits for `first`, so `first` must come next.
+            // Every other unplaced index must follow `first`, so `first` must come next.
             let is_next = is_done[first + 1..]
                 .iter()
                 .take(after[first] - first - 1)

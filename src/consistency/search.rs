@@ -17,8 +17,8 @@ use hashbrown::{DefaultHashBuilder, HashMap, HashSet};
 use super::history::Moment;
 use super::specification::{Call, Specification};
 
-/// A limit on the work of a check. One step places an operation in an order, or does a comparable
-/// amount of other work. A step retains at most about 40 bytes.
+/// A limit on the work that a check may do, in steps. A step is roughly the work of appending one
+/// operation to a candidate order, and retains at most about 40 bytes of memory.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Budget {
     /// The steps that are left.
@@ -26,7 +26,7 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// A budget of this many steps.
+    /// Creates a budget with the given number of steps.
     pub fn new(steps: u64) -> Self {
         Self { steps }
     }
@@ -62,16 +62,15 @@ pub(super) struct Exhausted;
 /// The result of a search.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Found {
-    /// A linearization, as indices into the searched list. It may omit operations with an unknown
-    /// outcome.
+    /// A linearization, as indices into the input. It may omit operations with an unknown outcome.
     Order(Vec<usize>),
-    /// No linearization exists. This operation has the earliest response that the search could not
-    /// get past.
+    /// No linearization exists. Holds the index of the operation whose response blocked the search
+    /// at the furthest point it reached.
     Stuck(usize),
 }
 
-/// Searches for a linearization of one object's operations. It must include every completed
-/// operation, and may include operations with an unknown outcome.
+/// Searches for a linearization of one object's operations. A linearization must include every
+/// completed operation, and may include operations with an unknown outcome.
 pub(super) fn search<S: Specification>(
     specification: &S,
     operations: &[&Call<S>],
@@ -105,12 +104,12 @@ pub(super) fn search<S: Specification>(
     }
 }
 
-/// A position in the linked list: the sentinel [`HEAD`], or an event's index plus one.
+/// A position in the linked list of events: the sentinel [`HEAD`], or an event's index plus one.
 type Place = usize;
 
 const HEAD: Place = 0;
 
-/// An event, with its operation's index in the searched list.
+/// The invocation or the return of the operation with the given index.
 #[derive(Clone, Copy)]
 enum Event {
     Invocation(usize),
@@ -127,7 +126,7 @@ struct Step<T> {
     is_choice: bool,
 }
 
-/// The largest [size](Specification::size) of a state that is saved at every step.
+/// States up to this [size](Specification::size) are saved at every step.
 const SMALL: usize = 8;
 /// The interval, in steps, at which large states are saved.
 const KEPT_EACH: usize = 32;
@@ -155,10 +154,12 @@ struct Search<'a, S: Specification> {
     /// A doubly linked list of the events of unplaced operations, in time order.
     next: Vec<Place>,
     previous: Vec<Place>,
-    /// The positions of each operation's events. The return is [`HEAD`] if the outcome is unknown.
+    /// The list positions of each operation's invocation and return. An operation with an unknown
+    /// outcome never returned, so its entry in `returns` is [`HEAD`].
     invocations: Vec<Place>,
     returns: Vec<Place>,
-    /// See [`twins`]. Twins are interchangeable, so the search places them in invocation order.
+    /// The result of [`twins`]. Equal requests with an unknown outcome are interchangeable, so the
+    /// search tries them only in invocation order.
     twins: Vec<Option<usize>>,
     is_taken: Vec<bool>,
     /// The number of completed operations that are not yet placed.
@@ -181,7 +182,7 @@ impl<'a, S: Specification> Search<'a, S> {
                 events.push((returned, true, Event::Return(index)));
             }
         }
-        // Invocations sort before simultaneous returns, because such operations count as
+        // At equal times, invocations sort before returns, so that the operations count as
         // overlapping.
         events.sort_by_key(|(moment, is_return, _)| (*moment, *is_return));
         let places = events.len() + 1;
@@ -231,7 +232,7 @@ impl<'a, S: Specification> Search<'a, S> {
         })
     }
 
-    /// The state after an operation, if it may take effect.
+    /// The state that results from applying `operation` now, or `None` if that would be illegal.
     fn after(&self, operation: usize) -> Option<S::State> {
         self.step_from(&self.state, operation)
     }
@@ -242,8 +243,8 @@ impl<'a, S: Specification> Search<'a, S> {
             .step(state, &call.request, call.response.as_ref())
     }
 
-    /// Finds a candidate that is a completed read and is legal now. A write of the current value
-    /// does not qualify, because the history may need its effect later.
+    /// Finds a completed read that can legally be placed next. A write of the current value would
+    /// not change the state either, but does not qualify, because its effect may be needed later.
     fn read_that_is_due(&self, from: Place) -> Option<usize> {
         self.candidates(from).find(|operation| {
             let call = self.operations[*operation];
@@ -293,8 +294,8 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(Taken::Nothing)
     }
 
-    /// For a set, the only requests with an unknown outcome that are worth trying next: see
-    /// `SetProcedures::next_change`.
+    /// If the object is a set, returns the adds and removes that the candidate reads need next. No
+    /// other operation with an unknown outcome is worth trying: see `SetProcedures::next_change`.
     fn needed_changes(&self) -> Option<Vec<S::Request>> {
         let set = self.specification.as_set()?;
         let candidates = self.candidates(self.next[HEAD]);
@@ -303,15 +304,15 @@ impl<'a, S: Specification> Search<'a, S> {
         Some(changes.collect())
     }
 
-    /// Whether no other operation can come next. Such a step is not memoised.
+    /// Whether only `operation` can be placed next. Such a forced step is not memoised.
     fn is_only_candidate(&self, operation: usize) -> bool {
         let place = self.invocations[operation];
         self.next[HEAD] == place
             && !matches!(self.event(self.next[place]), Some(Event::Invocation(_)))
     }
 
-    /// The fingerprint of the configuration in which `operation` is placed and the state is
-    /// `after`.
+    /// The memo table fingerprint of the configuration that placing `operation` would lead to.
+    /// `after` is the resulting state.
     fn entry(&self, operation: usize, after: &S::State) -> u128 {
         self.set ^ mark(operation) ^ self.fingerprints.of(after)
     }
@@ -390,7 +391,8 @@ impl<'a, S: Specification> Search<'a, S> {
     }
 }
 
-/// For each operation with an unknown outcome, the previous such operation with an equal request.
+/// Maps each operation with an unknown outcome to its *twin*: the latest earlier operation that has
+/// an equal request and also has an unknown outcome.
 fn twins<S: Specification>(operations: &[&Call<S>]) -> Vec<Option<usize>> {
     let mut last: HashMap<&S::Request, usize> = HashMap::new();
     let mut twins = vec![None; operations.len()];
@@ -403,7 +405,7 @@ fn twins<S: Specification>(operations: &[&Call<S>]) -> Vec<Option<usize>> {
     twins
 }
 
-/// Pseudo-random bits of an operation (SplitMix64: Steele, Lea, Flood: *Fast Splittable
+/// Hashes an operation's index to 128 bits (SplitMix64: Steele, Lea, Flood: *Fast Splittable
 /// Pseudorandom Number Generators*, OOPSLA 2014).
 pub(super) fn mark(operation: usize) -> u128 {
     let half = |seed: u64| {

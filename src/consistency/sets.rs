@@ -1,9 +1,9 @@
 //! Linearizability of sets.
 //!
-//! A grow-only set needs no search. Its reads must form a chain under inclusion, and the chain
-//! fixes the order: the adds of an element follow the reads that lack it, and one of them precedes
-//! the reads that contain it. The history is linearizable if and only if no operation returned
-//! before the invocation of an operation that must precede it.
+//! A grow-only set can be checked without a search. When the reads are sorted by size, each must be
+//! a subset of the next. This chain fixes the order: every add of an element follows the reads that
+//! lack the element, and at least one add precedes the reads that contain it. The history is
+//! linearizable if and only if these constraints agree with the real-time order.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -19,19 +19,22 @@ type Linearized = Result<Vec<usize>, Vec<usize>>;
 
 /// Procedures for a set with states `T`, requests `Q` and responses `A`.
 pub trait SetProcedures<T, Q, A> {
-    /// Decides linearizability without a search. If elements are removed, it can only find a
-    /// violation among the other elements, and otherwise returns `None`.
+    /// Decides linearizability without a search. Elements that are ever removed are ignored. If
+    /// there are any, this can still find a violation, but returns `None` instead of a
+    /// linearization.
     fn linearize(&self, operations: &[&Operation<Q, A>]) -> Option<Linearized>;
 
-    /// The request that corrects the smallest element in which `state` differs from a read.
+    /// Finds the smallest element on which `state` and a read's `response` disagree, and returns
+    /// the add or remove request that makes them agree on it.
     ///
     /// An operation with an unknown outcome can be delayed until just before the read that observes
     /// it, and operations on different elements commute. A search therefore needs to try only this
     /// request, instead of every subset of the unknown operations.
     fn next_change(&self, state: &T, response: &A) -> Option<Q>;
 
-    /// Removes from the reads of `part` the elements that only the rest of `all` adds or removes.
-    /// The projection of a correct history onto some of its elements is correct.
+    /// Hides an element from the reads in the subhistory `part` if it is added or removed in the
+    /// full history `all`, but not in `part`. This cannot introduce a violation, because a correct
+    /// history stays correct when it is restricted to some of its elements.
     fn project(&self, all: &[Operation<Q, A>], part: &mut [Operation<Q, A>]);
 }
 
@@ -113,19 +116,21 @@ pub(super) fn element<V>(call: &SetCall<V>) -> Option<&V> {
 struct Chain<'a, V> {
     operations: &'a [&'a SetCall<V>],
     adds: HashMap<&'a V, Vec<usize>>,
-    /// Each placed operation with its point. Equal points are ordered as they are here.
+    /// Each placed operation's linearization point and index. The order of this list breaks ties.
     points: Vec<(Moment, usize)>,
 }
 
-/// The latest invocation among the operations that must come earlier, and its operation.
+/// A lower bound on an operation's linearization point: the invocation time and the index of the
+/// last operation to be invoked among those that must precede it.
 type Bound = Option<(Moment, usize)>;
 
 impl<'a, V: Hash + Ord> Chain<'a, V> {
-    /// `reads` are sorted by size, and the elements of each read are sorted.
+    /// Linearizes the history. `reads` must be sorted by size, and each read's elements sorted too.
     fn order(mut self, reads: &[(usize, Vec<&'a V>)]) -> Linearized {
         let mut bound: Bound = None;
         let mut previous: Option<&(usize, Vec<&V>)> = None;
-        // The bound for the reads that are equal to the previous one.
+        // The lower bound shared by all reads that returned the same set. They may come in any
+        // order.
         let mut after_adds: Bound = None;
         for read in reads {
             let (at, elements) = read;
@@ -147,7 +152,8 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
                 after_adds = bound;
             }
             if let Err(cause) = self.place(*at, after_adds) {
-                // If the cause is a smaller read, one element that it lacks shows the order.
+                // If the conflict is with a read of a smaller set, include an element that only the
+                // current read contains, to show why the other read must come first.
                 let lacked = reads.iter().find(|(at, _)| *at == cause);
                 let lacked = lacked.and_then(|(_, smaller)| difference(elements, smaller).pop());
                 return Err(self.witness(cause, Some(*at), [lacked, None]));
@@ -175,7 +181,7 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
         adds.min_by_key(|at| self.operations[*at].invoked)
     }
 
-    /// Places the first add of an element, and its other adds that returned.
+    /// Places `first`, which is the earliest add of `element`, and every other completed add of it.
     fn place_adds(&mut self, element: &V, first: usize, bound: Bound) -> Result<(), usize> {
         for index in 0..self.adds[element].len() {
             let at = self.adds[element][index];
@@ -186,7 +192,8 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
         Ok(())
     }
 
-    /// Fails with the operation of `bound` if this operation returned before that was invoked.
+    /// Gives the operation with index `at` the earliest linearization point that `bound` allows. If
+    /// it had already returned by then, fails with the index of the operation that set the bound.
     fn place(&mut self, at: usize, bound: Bound) -> Result<(), usize> {
         let call = self.operations[at];
         let (earliest, cause) = bound.unwrap_or((0, at));
@@ -197,7 +204,8 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
         Ok(())
     }
 
-    /// The cause and the read, with all adds of the elements and of the cause's element.
+    /// Builds a counterexample from the conflicting operations `cause` and `read`. It also includes
+    /// every add of the given `elements`, and of the element that `cause` adds, if any.
     fn witness(&self, cause: usize, read: Option<usize>, elements: [Option<&V>; 2]) -> Vec<usize> {
         let of_cause = element(self.operations[cause]);
         let elements = elements.into_iter().chain([of_cause]).flatten();

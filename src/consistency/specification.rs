@@ -8,7 +8,7 @@ use core::ops::Range;
 use super::history::Operation;
 use super::sets::SetProcedures;
 
-/// An operation of a specification.
+/// An operation with the request and response types of the specification `S`.
 pub type Call<S> = Operation<<S as Specification>::Request, <S as Specification>::Response>;
 
 /// The sequential behaviour of one object (Herlihy, Wing 1990, section 2.2). In a history of
@@ -35,14 +35,14 @@ pub trait Specification {
         response: Option<&Self::Response>,
     ) -> Option<Self::State>;
 
-    /// The number of values in a state. Override this if states can be large, because searches
-    /// charge the states that they store to their budget.
+    /// The number of values in a state. Override this if states can be large: a search limits its
+    /// memory use by deducting the size of each large state that it saves from its budget.
     fn size(&self, _state: &Self::State) -> usize {
         1
     }
 
-    /// Whether the operation with this response never changes the state, like a read or a failed
-    /// swap.
+    /// Whether an operation with this request and response always leaves the state unchanged, as a
+    /// read or a failed compare-and-swap does.
     fn is_read(&self, request: &Self::Request, response: Option<&Self::Response>) -> bool;
 
     /// The object as a register, if it is one.
@@ -54,16 +54,17 @@ pub trait Specification {
         None
     }
 
-    /// The history without some independent parts of the object, such as keys or elements. Every
-    /// legal sequence of operations must stay legal. Parts are numbered by their first use, and the
-    /// result is `None` if no part has one of these numbers.
+    /// Shrinks a history by removing independent parts of the object, such as keys or elements.
+    /// Parts are numbered in order of first use, and `_parts` selects the ones to remove. Returns
+    /// `None` if it selects none. Every legal sequence of operations must stay legal.
     #[doc(hidden)]
     fn without_parts(&self, _: &[Call<Self>], _parts: Range<usize>) -> Option<Vec<Call<Self>>> {
         None
     }
 
-    /// The history without its first `rounds`, each of which returns the object to its initial
-    /// state. A linearizable history must stay so. The result is `None` if it has fewer rounds.
+    /// Shrinks a history by removing the given number of rounds from its start, or returns `None`
+    /// if it has too few. A round restores the initial state, like acquiring and releasing a mutex.
+    /// A linearizable history must stay linearizable.
     #[doc(hidden)]
     fn without_rounds(&self, _: &[Call<Self>], _rounds: usize) -> Option<Vec<Call<Self>>> {
         None
@@ -77,8 +78,8 @@ pub type AsRegister<'a, S> = dyn Accesses<
         Value = <S as Specification>::Value,
     > + 'a;
 
-/// Describes an object as a register. This enables the models that apply only to registers, faster
-/// decision procedures, and smaller violations.
+/// Describes an object as a register. This lets the checker apply register-only consistency models,
+/// use faster decision procedures, and report smaller counterexamples.
 pub trait Accesses {
     /// A request to the register.
     type Request;
@@ -101,7 +102,7 @@ pub trait Accesses {
     fn write(&self, value: &Self::Value) -> (Self::Request, Self::Response);
 }
 
-/// An operation of a register.
+/// An operation on a register.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Access<V> {
     /// A write.
@@ -110,16 +111,16 @@ pub enum Access<V> {
     Read(V),
     /// A read whose outcome is unknown.
     Unread,
-    /// A compare-and-swap that found the value that it expected, or whose outcome is unknown.
+    /// A compare-and-swap that succeeded, or whose outcome is unknown.
     Swap {
-        /// The value that it compared with.
+        /// The value that it expected to find.
         expected: V,
         /// The value that it wrote.
         new: V,
     },
-    /// A compare-and-swap that found another value.
+    /// A compare-and-swap that failed because the register did not hold the expected value.
     FailedSwap {
-        /// The value that it did not find.
+        /// The value that it expected to find.
         expected: V,
     },
 }

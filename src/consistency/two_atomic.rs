@@ -1,11 +1,11 @@
 //! Checks 2-atomicity by limited backtracking, given that each read has only one possible source
 //! (Golab, Hurwitz, Li: *On the k-Atomicity-Verification Problem*, ICDCS 2013).
 //!
-//! The order is built backwards. Any write that precedes no other write may come last. The reads
-//! that follow it in real time must return its value or the previous write's. A read of another
-//! value therefore determines the previous write, which may in turn determine the one before. When
-//! no further write is determined, all reads of the placed writes are placed too. They do not
-//! constrain the remaining operations, so the choice never has to be undone.
+//! The order is built backwards, by choosing a last write among those that precede no other write
+//! in real time. Reads that begin after this write ends must return its value or that of the
+//! previous write. A read of a different value therefore determines the previous write, which may
+//! in turn determine the one before. If this chain ends without a conflict, its writes and their
+//! reads do not constrain the remaining operations, so the choice never has to be undone.
 
 use alloc::collections::BTreeSet;
 use alloc::vec;
@@ -69,7 +69,7 @@ pub(super) fn find(
 
 /// A write. Times are shifted by one, so that the initial value can be written at time 0.
 struct Write {
-    /// `None` is the initial value.
+    /// The operation's index, or `None` for the implicit write of the initial value.
     op: Option<usize>,
     invoked: Moment,
     /// The latest time at which the write can take effect: the earliest response among the write
@@ -138,7 +138,8 @@ impl<'a> Rest<'a> {
         }
         for write in 0..rest.writes.len() {
             let Write { op, reads, .. } = &rest.writes[write];
-            // An unread write with an unknown outcome may never have taken effect.
+            // Skip a write with an unknown outcome that was never read: it may not have taken
+            // effect.
             let has_returned = op.is_none_or(|op| registers.ops[op].returned.is_some());
             if has_returned || !reads.is_empty() {
                 rest.insert(write);
@@ -158,8 +159,8 @@ impl<'a> Rest<'a> {
         self.by_end.insert((end, write));
     }
 
-    /// Places `write` after all unplaced writes, preceded by the writes that this choice
-    /// determines. Returns `false` if that is impossible.
+    /// Tries to make `write` the last of the remaining writes, and also places the writes that are
+    /// forced to come directly before it. Returns `false` on a conflict.
     fn take_last(
         &mut self,
         write: usize,
@@ -208,7 +209,7 @@ impl<'a> Rest<'a> {
         }
     }
 
-    /// The operations that are left.
+    /// The indices of the operations that are not yet placed, in ascending order.
     fn ops(&self) -> Vec<usize> {
         let writes = self.by_invocation.iter();
         let writes = writes.filter_map(|(_, write)| self.writes[*write].op);

@@ -14,7 +14,7 @@ pub enum Verdict<S: Specification> {
     Holds(Explanation),
     /// The history violates the model.
     Violated(Violation<S>),
-    /// The budget was too small.
+    /// The check used up its budget before it reached a verdict.
     Undecided,
 }
 
@@ -22,8 +22,8 @@ pub enum Verdict<S: Specification> {
 /// history. Those with an unknown outcome may be omitted.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Explanation {
-    /// One shared order or one order per session, depending on the model. Some models order only
-    /// the writes.
+    /// Orderings of the operations: one for the whole history or one per session, depending on the
+    /// model. Some models order only the writes.
     pub orders: Vec<Vec<usize>>,
     /// Pairs of a read and the write that it reads from, where `None` stands for the initial value.
     /// Only procedures that are specific to registers fill in this list.
@@ -49,14 +49,14 @@ impl Explanation {
     }
 }
 
-/// A part of a history that violates the model, and still does if any of the omitted operations are
-/// added. It is therefore a reason why the whole history violates the model. A mutex's violation
-/// may also omit the first acquires together with as many releases, which cancel out.
+/// A counterexample: a subhistory that violates the model, no matter which of the omitted
+/// operations are added back. It therefore explains why the whole history violates the model. For a
+/// mutex, it may also omit equal numbers of initial acquires and releases, which cancel out.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub struct Violation<S: Specification> {
-    /// Its operations. An operation that returned after the violation has an unknown outcome here.
-    /// A swap from an omitted value becomes a write. The reads of a set, and the operations of a
-    /// multi-register, exclude the elements and keys that are omitted.
+    /// The operations, in simplified form. An operation that returned after the violation is given
+    /// an unknown outcome. A compare-and-swap becomes a write if the write of its expected value is
+    /// omitted. Omitted elements and keys are removed from set reads and multi-register operations.
     pub operations: Vec<Call<S>>,
 }
 
@@ -71,8 +71,8 @@ pub(super) enum Finding {
 pub(super) enum WrongPart {
     /// The operations with these indices.
     Operations(Vec<usize>),
-    /// The prefix that ends with this operation's response. The prefix must be checked again,
-    /// because a swap that failed later has an unknown outcome in it and may succeed.
+    /// The prefix that ends with this operation's response. It must be checked again on its own: a
+    /// compare-and-swap that fails later is still pending in the prefix, so it could succeed there.
     UntilReturn(usize),
     /// All operations.
     Everything,

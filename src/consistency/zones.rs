@@ -1,12 +1,13 @@
-//! Registers to which each value is written at most once: linearizability without a search.
+//! Checks a register for linearizability without a search, if no value is written more than once.
 //!
-//! The operations of a value are its *cluster*: its write, and the reads that return it. A
-//! cluster's *zone* lies between the earliest return and the latest invocation of its operations.
-//! If the earliest return comes first, the register holds the value throughout the zone, which is
-//! *forward*; otherwise the zone is *backward*, and all the cluster's operations overlap at any
-//! moment of it. A history is linearizable if and only if no read precedes its value's write, no
-//! two forward zones overlap, and no backward zone lies inside a forward one (Gibbons, Korach:
-//! *Testing Shared Memories*, SIAM J. Comput. 26(4), 1997, theorem 4.2).
+//! A value's *cluster* consists of its write and the reads that return it. The cluster's *zone* is
+//! the interval between the earliest return and the latest invocation of these operations. If the
+//! return comes first, the zone is *forward*, and the register must hold the value throughout it.
+//! Otherwise the zone is *backward*, and all the operations are in progress throughout it.
+//!
+//! A history is linearizable if and only if no read precedes the write of its value, no two forward
+//! zones overlap, and no backward zone lies inside a forward one (Gibbons, Korach: *Testing Shared
+//! Memories*, SIAM J. Comput. 26(4), 1997, theorem 4.2).
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -19,7 +20,7 @@ use super::specification::{Access, Call, Specification, access};
 /// Whether the history is linearizable.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Zones {
-    /// A linearization, as indices into the checked list.
+    /// A linearization, as indices into the input.
     Order(Vec<usize>),
     /// The indices of a subhistory that is not linearizable.
     Contradiction(Vec<usize>),
@@ -36,7 +37,7 @@ struct Cluster {
     last_invocation: (Moment, Option<usize>),
 }
 
-/// A time before every event. [`moments`] shifts the history's times by one to reserve it.
+/// A time before every event. [`moments`] adds one to all times, so that no event has this time.
 const BEFORE_ALL: Moment = 0;
 
 impl Cluster {
@@ -89,7 +90,7 @@ impl Cluster {
     }
 }
 
-/// The invocation and response times, shifted by one.
+/// The invocation and response times, each increased by one to come after `BEFORE_ALL`.
 fn moments<Q, A>(operation: &Operation<Q, A>) -> (Moment, Moment) {
     let returned = operation.returned.unwrap_or(Moment::MAX);
     (
@@ -191,7 +192,7 @@ fn order<Q, A>(
     cluster_of: &[Option<usize>],
 ) -> Vec<usize> {
     let mut order = Vec::with_capacity(operations.len());
-    // Where in the order the next read of each cluster goes.
+    // For each cluster, the position in `order` for its next read.
     let mut next = vec![None; clusters.len()];
     for cluster in by_left {
         let Cluster { write, reads, .. } = clusters[*cluster];

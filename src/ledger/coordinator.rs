@@ -1,4 +1,5 @@
-//! The ledger's coordinator, which sends each shard its work and then runs atomic commit.
+//! The ledger's coordinator, which sends each shard its part of a transfer (its *work*), and then
+//! runs the atomic commit protocol.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -10,21 +11,21 @@ use super::{
 use crate::atomic_commit::{self, Decision, TransactionId};
 use crate::protocol::{Input, ProcessId, Step};
 
-/// The transfers in progress. They are lost in a crash, and their clients get no response.
+/// The coordinator's state. A crash loses all pending transfers, and their clients get no response.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Coordinator {
-    /// Each transfer, by its transaction.
+    /// The transfers in progress, keyed by transaction id.
     pub transfers: BTreeMap<TransactionId, Transfer>,
 }
 
 /// A transfer that a client has requested.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Transfer {
-    /// The request's ticket.
+    /// The id of the client's request.
     pub ticket: Ticket,
-    /// The changes for each shard concerned.
+    /// The balance changes, grouped by the shard that stores the account.
     pub parts: BTreeMap<ProcessId, Vec<Change>>,
-    /// The shards that have not acknowledged their work. Atomic commit starts when this is empty.
+    /// The shards that have not yet acknowledged their work. Voting starts when none are left.
     pub working: BTreeSet<ProcessId>,
     /// The reason why a shard declined, if one did.
     pub obstacle: Option<Obstacle>,

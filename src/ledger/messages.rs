@@ -1,4 +1,4 @@
-//! Messages between processes, and timers.
+//! The ledger's messages and timers.
 
 use alloc::vec::Vec;
 
@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 use super::{Change, Obstacle};
 use crate::atomic_commit::TransactionId;
 
-/// A message between processes; `M` is a message of the protocol of atomic commit.
+/// A message between processes. `M` is the atomic commit protocol's message type.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message<M> {
-    /// A message of the protocol of atomic commit.
+    /// A message of the atomic commit protocol.
     Commitment(M),
     /// The coordinator gives a shard its part of a transaction.
     Work {
         /// The transaction.
         transaction: TransactionId,
-        /// The changes of the shard's accounts.
+        /// The changes to the shard's accounts.
         changes: Vec<Change>,
     },
     /// A shard has locked the accounts, and can make the changes.
@@ -38,13 +38,13 @@ pub enum Message<M> {
     },
 }
 
-/// A timer of a process; `T` is a timer of the protocol of atomic commit.
+/// A timer that a process sets. `T` is the atomic commit protocol's timer type.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Timer<T> {
-    /// A timer of the protocol of atomic commit.
+    /// A timer of the atomic commit protocol.
     Commitment(T),
-    /// The deadline for the work, after which the process aborts. The coordinator waits for the
-    /// shards' acknowledgements, and a shard waits for Prepare.
+    /// Aborts a transaction that has not reached the voting phase in time. The coordinator sets it
+    /// while waiting for the shards' acknowledgements, and a shard while waiting for Prepare.
     Work(TransactionId),
     /// The coordinator resends the work to the shards that have not acknowledged it.
     Resend(TransactionId),

@@ -10,20 +10,21 @@
 //! client             coordinator (0)                        shard (1 …)
 //! Transfer       →   begins a transaction;
 //!                    Work to each shard concerned       →   locks the accounts, writes the work lazily; Worked
-//!                    all have worked: commits           ←→  the protocol of atomic commit, shards as participants
+//!                    all sent Worked: commits           ←→  the atomic commit protocol, shards as participants
 //!                    Finished                               Decided: applies the work or drops it, unlocks
 //! ```
 //!
-//! A shard declines its work if an account is locked or has insufficient funds. The transaction
-//! then aborts. No process remembers it, unless a shard that received Work misses the Abandon and
-//! aborts unilaterally. Transactions never wait for locks, so they cannot deadlock.
+//! A shard's *work* is its part of the transfer. If an account is locked or has insufficient funds,
+//! the shard declines the work and the transaction aborts. No process remembers such a transaction,
+//! unless a shard that received Work misses the Abandon message and aborts unilaterally.
+//! Transactions never wait for locks, so they cannot deadlock.
 //!
 //! # Guarantees
 //!
 //! - **A shard that votes Yes has the work on disk.** It writes the Work record before Prepared,
 //!   and records become durable in order.
-//! - **Work is applied at most once, and in isolation.** The accounts stay locked from the work
-//!   until the outcome, even across crashes. The record that applies the work also removes it.
+//! - **Work is applied at most once, and in isolation.** The accounts stay locked until the shard
+//!   learns the outcome, even across crashes. The record that applies the work also removes it.
 //! - **Balances are never stale.** A prepared transaction may already have committed elsewhere, so
 //!   the shard refuses to read its accounts until it learns the outcome.
 //! - **Unprepared work does not hold locks forever.** The shard aborts it after a timeout. A
@@ -58,7 +59,7 @@ pub use shard::{Shard, Work};
 
 use roles::InRole;
 
-/// A protocol of atomic commit.
+/// An atomic commit protocol, such as two-phase or three-phase commit.
 pub trait AtomicCommit:
     Protocol<Request = atomic_commit::Request, Output = atomic_commit::Output>
 {
@@ -81,7 +82,7 @@ impl<P: AtomicCommit> Ledger<P> {
         Self { commitment }
     }
 
-    /// The shard that has this account.
+    /// The shard that stores `account`.
     pub fn shard(&self, account: &str) -> ProcessId {
         let shards = self.commitment.processes() - 1;
         shard_of(account, u16::try_from(shards).unwrap_or(u16::MAX))
@@ -175,8 +176,8 @@ impl<P: AtomicCommit> Protocol for Ledger<P> {
     }
 }
 
-/// The shard that stores `account`, in `1..=shards`. This mapping must never change, because
-/// existing balances are on the disks that it selects.
+/// The shard that stores `account`, in `1..=shards`. This mapping must never change, or existing
+/// balances would be looked up on the wrong shard.
 pub fn shard_of(account: &str, shards: u16) -> ProcessId {
     let mut hasher = FnvHasher::default();
     hasher.write(account.as_bytes());

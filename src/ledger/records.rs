@@ -10,17 +10,17 @@ use super::{Amount, Change, shard};
 use crate::atomic_commit::TransactionId;
 use crate::protocol::DiskState;
 
-/// A record of a process's disk; `R` is a record of the protocol of atomic commit.
+/// A record that a process writes to disk. `R` is the atomic commit protocol's record type.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Record<R> {
-    /// A record of the protocol of atomic commit.
+    /// A record of the atomic commit protocol.
     Commitment(R),
-    /// A shard's part of a transaction. The record is lazy, but it is durable before the shard
-    /// votes Yes, because records become durable in order.
+    /// A shard's part of a transaction. Written lazily, but still durable before the shard votes
+    /// Yes, because it precedes the forced Prepared record.
     Work {
         /// The transaction.
         transaction: TransactionId,
-        /// The changes of the shard's accounts.
+        /// The changes to the shard's accounts.
         changes: Vec<Change>,
     },
     /// The shard has applied the changes to its balances. Written lazily, after the commit record.
@@ -42,14 +42,14 @@ pub enum Record<R> {
     },
 }
 
-/// The state that a process recovers after a crash; `D` is that of the protocol of atomic commit.
+/// The state that a process recovers after a crash. `D` is the atomic commit protocol's part.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Durable<D> {
-    /// The state of the protocol of atomic commit.
+    /// The state of the atomic commit protocol.
     pub commitment: D,
-    /// Shard: the balance of each account that was ever changed.
+    /// The balance of each account that was ever changed. Empty on the coordinator.
     pub balances: BTreeMap<String, Amount>,
-    /// Shard: the work that is neither applied nor dropped.
+    /// The changes that have not yet been applied or dropped. Empty on the coordinator.
     pub work: BTreeMap<TransactionId, Vec<Change>>,
 }
 

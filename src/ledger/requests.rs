@@ -11,10 +11,10 @@ use crate::atomic_commit::{Decision, TransactionId};
 /// An amount of money, in the smallest unit of the currency.
 pub type Amount = i64;
 
-/// A request id, which matches a response to its request.
+/// A request id. The response carries the same id, so that the client can match the two.
 pub type Ticket = u64;
 
-/// A change of an account's balance. An account that was never changed has the balance 0.
+/// A change to an account's balance. Every account starts with a balance of 0.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Change {
     /// The account.
@@ -23,19 +23,19 @@ pub struct Change {
     pub by: Amount,
 }
 
-/// A request of the application.
+/// A request from the application.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Request {
-    /// Coordinator: makes all these changes, or none. Answered by [`Output::Finished`].
+    /// Asks the coordinator to apply the changes atomically. Answered by [`Output::Finished`].
     Transfer {
-        /// The request's ticket.
+        /// The id of the client's request.
         ticket: Ticket,
         /// At least one change, and at most one per account.
         changes: Vec<Change>,
     },
-    /// Shard: reads the balance of an account. Answered by [`Output::Balance`].
+    /// Asks a shard for the balance of an account. Answered by [`Output::Balance`].
     Balance {
-        /// The request's ticket.
+        /// The id of the client's request.
         ticket: Ticket,
         /// The account.
         account: String,
@@ -45,27 +45,26 @@ pub enum Request {
 /// An output of a process.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Output {
-    /// Coordinator: the outcome of a transfer.
+    /// The coordinator reports the outcome of a transfer.
     Finished {
-        /// The request's ticket.
+        /// The id of the client's request.
         ticket: Ticket,
         /// The transaction, if one was begun.
         transaction: Option<TransactionId>,
         /// The outcome.
         decision: Decision,
-        /// Why the transfer was aborted, if that was decided before the participants were asked to
-        /// vote.
+        /// The reason for the abort, if the transfer was aborted before voting began.
         obstacle: Option<Obstacle>,
     },
-    /// Shard: a balance.
+    /// A shard responds to a balance query.
     Balance {
-        /// The request's ticket.
+        /// The id of the client's request.
         ticket: Ticket,
         /// The balance, or the reason why it is unavailable, such as a transaction in doubt.
         balance: Result<Amount, Obstacle>,
     },
     /// The shard has voted Yes, and is in doubt until it learns the outcome.
     Prepared(TransactionId),
-    /// Shard: the outcome of a transaction.
+    /// A shard reports the outcome of a transaction.
     Decided(TransactionId, Decision),
 }

@@ -1,5 +1,4 @@
-//! The state of a process: its part in the protocol of atomic commit, and its role in the
-//! application.
+//! The state of a process, which combines its atomic commit state with its role in the ledger.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -8,16 +7,16 @@ use super::{AtomicCommit, Coordinator, Ledger, Message, Record, Shard, Timer};
 use crate::atomic_commit::{self, TransactionId};
 use crate::protocol::{Effect, EffectList, Input, Protocol, Step};
 
-/// A process's state; `S` is its state in the protocol of atomic commit.
+/// A process's state; `S` is its state in the atomic commit protocol.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct State<S> {
-    /// The state in the protocol of atomic commit.
+    /// The state in the atomic commit protocol.
     pub commitment: S,
-    /// The role in the application.
+    /// The process's role in the ledger, with the state for that role.
     pub role: Role,
 }
 
-/// A process's role in the application.
+/// A process's role in the ledger, with the state for that role.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Role {
     /// Process [`COORDINATOR`](crate::atomic_commit::COORDINATOR).
@@ -36,17 +35,17 @@ impl Role {
     }
 }
 
-/// The state of a process whose role is known.
+/// A mutable view of a process's state, where `T` is either `Coordinator` or `Shard`.
 pub(super) struct InRole<'a, P: Protocol, T> {
     pub commitment: &'a mut P::State,
     pub role: &'a mut T,
 }
 
 impl<P: AtomicCommit, T> Step<'_, Ledger<P>, InRole<'_, P, T>> {
-    /// Steps the process in the protocol of atomic commit, and returns the protocol's outputs.
+    /// Passes an input to the atomic commit protocol, and returns that protocol's outputs.
     ///
-    /// Effects that the caller adds for an output follow all effects of this step, so they wait for
-    /// the same records as the output would.
+    /// The outputs are returned before this step's records are durable. The caller may still act on
+    /// them, because any effects that it adds are queued behind those records.
     #[must_use]
     pub(super) fn commitment(&mut self, input: Input<P>) -> Vec<atomic_commit::Output> {
         let mut own = EffectList::new();

@@ -11,23 +11,23 @@ use super::{
 use crate::atomic_commit::{self, COORDINATOR, Decision, TransactionId};
 use crate::protocol::{Input, ProcessId, Step};
 
-/// A shard's accounts, and the transactions that work on them.
+/// A shard's accounts, and the transactions in progress on them.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Shard {
     /// The balance of each account that was ever changed.
     pub balances: BTreeMap<String, Amount>,
-    /// The work of each transaction without an outcome.
+    /// This shard's part of each transaction whose outcome it does not know yet.
     pub work: BTreeMap<TransactionId, Work>,
-    /// The transaction that has locked an account.
+    /// Maps each locked account to the transaction that holds the lock.
     locks: BTreeMap<String, TransactionId>,
 }
 
 /// A shard's part of a transaction.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Work {
-    /// The changes of the shard's accounts.
+    /// The changes to the shard's accounts.
     pub changes: Vec<Change>,
-    /// Whether the shard has voted Yes, and is in doubt.
+    /// Whether the shard has voted Yes. If so, it is in doubt until it learns the outcome.
     pub is_prepared: bool,
 }
 
@@ -62,7 +62,7 @@ impl Shard {
         Some(work)
     }
 
-    /// Why a change is impossible, if it is.
+    /// Returns the reason why `change` cannot be made, or `None` if it can.
     fn obstacle(&self, change: &Change) -> Option<Obstacle> {
         let account = change.account.clone();
         if let Some(&by) = self.locks.get(&account) {
@@ -79,7 +79,7 @@ impl Shard {
 pub(super) fn change(balances: &mut BTreeMap<String, Amount>, changes: &[Change]) {
     for change in changes {
         let balance = balances.entry(change.account.clone()).or_default();
-        // The sum is in range: that was checked when the account was locked.
+        // This never saturates, because the shard checked for overflow when it locked the account.
         *balance = balance.saturating_add(change.by);
     }
 }
@@ -101,7 +101,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
                 obstacle: Some(Obstacle::Role),
             }),
             Input::Durable(position) => self.commit(Input::Durable(position)),
-            // The coordinator's timer.
+            // Only the coordinator sets this timer.
             Input::Timeout(Timer::Resend(_)) => {}
         }
     }
@@ -143,7 +143,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
                 atomic_commit::Output::Decided(transaction, decision) => {
                     self.on_decided(transaction, decision);
                 }
-                // The responses to the shard's own requests.
+                // These only answer the shard's own requests, and do not affect the accounts.
                 atomic_commit::Output::Working(_)
                 | atomic_commit::Output::Begun(_)
                 | atomic_commit::Output::Refused(..) => {}
@@ -151,8 +151,9 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Restores the balances and the work. The atomic commit protocol then reports the prepared and
-    /// decided transactions. It has forgotten all others, so the shard drops their work.
+    /// Restores the balances and the pending work, and starts the atomic commit protocol, which
+    /// reports the prepared and decided transactions. No other transaction survives a crash, so the
+    /// shard drops the work that is still unprepared.
     fn start(&mut self, durable: Durable<P::Durable>) {
         self.state.role.balances = durable.balances;
         for (transaction, changes) in durable.work {
@@ -166,8 +167,8 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Locks the accounts, if all changes are possible. A shard gets all its work of a transaction
-    /// at once, so that it can redo the work after a crash.
+    /// Locks the accounts and logs the changes, if all of them are possible. A transaction's
+    /// changes arrive in one message, so that the shard can redo all of them after a crash.
     fn work(&mut self, transaction: TransactionId, changes: Vec<Change>) -> Result<(), Obstacle> {
         let shard = &*self.state.role;
         if shard.work.contains_key(&transaction) {
@@ -207,7 +208,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// The shard has voted Yes.
+    /// Marks the transaction as in doubt, now that the shard has voted Yes.
     fn on_prepared(&mut self, transaction: TransactionId) {
         if let Some(work) = self.state.role.work.get_mut(&transaction)
             && !work.is_prepared

@@ -5,8 +5,8 @@ use crate::protocol::{ProcessId, RAISE_MAX};
 use crate::replicated_log::{Entries, Refusal, Request, StateMachine, Timer, size};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// Phase 1b: promises to accept nothing in a lower ballot, and reports the votes that follow
-    /// `after`.
+    /// Phase 1b: promises to accept nothing in a lower ballot, and reports this server's votes from
+    /// slot `after + 1` onwards.
     pub(super) fn on_prepare(&mut self, from: ProcessId, ballot: Ballot, after: Slot, chunk: u64) {
         if !self.protocol.rules.promises(self.state.promised, ballot) {
             return self.reject(from);
@@ -35,7 +35,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, promise);
     }
 
-    /// Phase 2b: accepts entries for the slots that follow `after`, unless that would skip a slot.
+    /// Phase 2b: accepts entries from slot `after + 1` onwards, unless that would leave a gap.
     pub(super) fn on_accept(
         &mut self,
         from: ProcessId,
@@ -72,14 +72,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, accepted);
     }
 
-    /// The slot up to which the log has the values of this ballot's leader: each slot is known to
-    /// be chosen, or was accepted in this ballot.
+    /// The last slot up to which this log is known to match that of the leader of `ballot`. Each
+    /// slot up to there is either known to be chosen, or was accepted in that ballot.
     pub(super) fn acknowledged(&self, ballot: Ballot) -> Slot {
         let acknowledges = |accepted| self.protocol.rules.acknowledges(accepted, ballot);
         self.state.log.end_of_run(self.state.commit, acknowledges)
     }
 
-    /// Follows the leader of a ballot, or rejects it. Returns whether the server follows.
+    /// Becomes a follower of `leader`, or rejects its ballot if that is stale. Returns whether this
+    /// server now follows `leader`.
     #[inline(always)]
     pub(super) fn follow(&mut self, leader: ProcessId, ballot: Ballot) -> bool {
         if !self.protocol.rules.accepts(self.state.promised, ballot) {
@@ -98,8 +99,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         true
     }
 
-    /// Raises the promise to `ballot`, and abandons the server's own ballot (§2.2). One message may
-    /// raise the promise by at most [`RAISE_MAX`]. Returns `false` if that is not enough to reach
+    /// Raises the promised ballot to `ballot`, and stops leading or campaigning (§2.2). One message
+    /// may raise it by at most [`RAISE_MAX`]. Returns `false` if this limit leaves it below
     /// `ballot`.
     pub(super) fn promise(&mut self, phase: Phase, ballot: Ballot) -> bool {
         let before = self.state.promised;
@@ -123,7 +124,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.persist(Record::Promised { ballot, commit });
     }
 
-    /// Follows `leader`, or waits for one. A deposed leader refuses its pending reads.
+    /// Becomes a follower, with or without a known leader. A deposed leader refuses pending reads.
     pub(super) fn become_follower(&mut self, leader: Option<ProcessId>) {
         if let Role::Leader(deposed) = &mut self.state.role {
             for pending in core::mem::take(&mut deposed.reads) {
@@ -133,7 +134,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.state.role = Role::Follower(leader);
     }
 
-    /// Restarts the election timer, to give a ballot's phase 1 the time to finish.
+    /// Restarts the election timer, so that the current candidate has time to finish phase 1.
     pub(super) fn postpone_campaign(&mut self) {
         if !matches!(self.state.role, Role::Leader(_)) {
             self.set_timer(Timer::Election);

@@ -8,13 +8,12 @@ use super::{Ballot, Candidate, Message, Phase, Role, Rules, ServerStep, Slot, Sp
 use crate::protocol::{PerProcess, ProcessId, ProcessSet};
 use crate::replicated_log::{Entries, StateMachine, size};
 
-/// A download counts as long if it exceeds `message_bytes_max / LONG_DOWNLOAD` bytes. With the
-/// default limits, that takes about an election timeout on the slowest supported link.
+/// A promise counts as slow to download if it exceeds `message_bytes_max / LONG_DOWNLOAD` bytes.
+/// With the default limits, that takes about an election timeout on the slowest supported link.
 const LONG_DOWNLOAD: usize = 16;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The election timeout has elapsed: the server begins phase 1, after a pre-vote if that is
-    /// enabled.
+    /// Handles an election timeout. Starts a pre-vote if enabled, and phase 1 otherwise.
     pub(super) fn campaign(&mut self) {
         if !self.protocol.has_pre_vote {
             return self.prepare();
@@ -52,7 +51,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Whether this server's promise would take long to reach a candidate that holds these votes.
+    /// Whether a candidate would be slow to download this server's promise, because it would need a
+    /// snapshot or many votes. `held` identifies the votes that the candidate already has.
     fn is_long_download(&self, held: Span) -> bool {
         let (log, after) = (&self.state.log, self.shared(held, held.after));
         let bytes_max = self.protocol.limits.message_bytes_max / LONG_DOWNLOAD;
@@ -65,7 +65,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         {
             votes.insert(from);
             if self.protocol.is_quorum(Phase::One, *votes) {
-                // A server that is a quorum alone leads in this step, and needs no election timer.
+                // If the server's own vote is a quorum, it becomes leader immediately, and needs no
+                // election timer.
                 if from != self.me {
                     self.postpone_campaign();
                 }
@@ -74,7 +75,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Phase 1a. The candidate promises first, so that it never uses the ballot again.
+    /// Phase 1a. The candidate persists its own promise before sending Prepare, so that it cannot
+    /// reuse the ballot after a crash.
     pub(super) fn prepare(&mut self) {
         let servers = self.protocol.servers.len();
         let ballot = (self.protocol.rules).ballot(self.state.promised, self.me, servers as u64);
@@ -89,8 +91,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.count_promise(self.me);
     }
 
-    /// Requests the next part of a server's promise. `chunk` matters only if the server responds
-    /// with a snapshot.
+    /// Requests the next part of a server's promise. If the server responds with a snapshot,
+    /// `chunk` is the index of the first chunk to send.
     pub(super) fn request_votes(&mut self, from: ProcessId, chunk: u64) {
         if let Role::Candidate(candidate) = &self.state.role {
             let after = candidate.received[from].max(self.state.commit);
@@ -112,8 +114,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles the keep-alive for a large promise that is still arriving. A candidate postpones all
-    /// servers' elections. A leader counts the sender as alive.
+    /// Handles a keep-alive from an acceptor whose large promise is still in transit. A candidate
+    /// has all servers restart their election timers. A leader counts the sender as alive.
     pub(super) fn on_promising(&mut self, from: ProcessId, ballot: Ballot) {
         if self.awaits_promise(from, ballot) {
             self.postpone_campaign();
@@ -135,14 +137,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         );
     }
 
-    /// Whether the server is a candidate that waits for the promise of `from` in this ballot.
+    /// Whether this server is a candidate in `ballot`, and still awaits the given server's promise.
     pub(super) fn awaits_promise(&self, from: ProcessId, ballot: Ballot) -> bool {
         matches!(&self.state.role, Role::Candidate(it) if !it.promises.contains(from))
             && (self.protocol.rules).counts_promise(self.state.promised, ballot)
     }
 
-    /// Merges the votes that an acceptor reports. Adopting votes from an incomplete promise is
-    /// safe, because the highest vote in a superset of a quorum also satisfies P2c.
+    /// Merges the votes that an acceptor reports. This is safe even if its promise never completes:
+    /// the highest vote among a quorum plus further acceptors still satisfies Lamport's invariant
+    /// P2c.
     pub(super) fn on_promise(
         &mut self,
         from: ProcessId,
@@ -175,7 +178,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A candidate leads once it has the complete promises of a quorum.
+    /// Counts a fully received promise, and becomes leader once a quorum has promised.
     fn count_promise(&mut self, from: ProcessId) {
         if let Role::Candidate(candidate) = &mut self.state.role {
             candidate.promises.insert(from);

@@ -1,7 +1,8 @@
 //! Phase 2: a leader proposes entries for consecutive slots, without waiting for responses (§2.2,
 //! §3).
 //!
-//! Logs have no gaps, so the adopted slots have none either, and the leader needs no no-ops.
+//! Acceptors' logs have no gaps, so neither do the votes that a new leader adopts in phase 1. The
+//! leader therefore never has to fill a slot with a no-op.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -44,7 +45,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.propose(commit, votes.collect());
     }
 
-    /// Clients propose commands, which get the next free slots.
+    /// Assigns clients' proposals to the next free slots, or refuses them.
     pub(super) fn on_propose(&mut self, proposals: Vec<Proposal<M::Command>>) {
         let Role::Leader(leader) = &self.state.role else {
             return self.redirect(Request::Propose(proposals));
@@ -68,8 +69,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Phase 2a. The leader's own vote is lazy: it is written while the entries are sent, and
-    /// counts once it is durable.
+    /// Phase 2a. The leader writes its own vote to disk in parallel with sending the entries, and
+    /// counts that vote only once it is durable.
     fn propose(&mut self, after: Slot, entries: Entries<M::Command>) {
         self.state.log.write(after, entries.clone());
         self.append(Record::Accepted { after, entries });
@@ -77,8 +78,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.peers().for_each(|peer| self.send_ahead(peer));
     }
 
-    /// The leader's votes are durable up to `slot`. A report from an earlier ballot cannot arrive
-    /// here. Its records precede this ballot's promise, which was durable before Prepare was sent.
+    /// Handles the report that the leader's votes are durable up to `slot`. The report cannot be
+    /// left over from an earlier ballot: those votes were written before this ballot's promise, so
+    /// they were reported durable before Prepare was sent.
     pub(super) fn on_durable(&mut self, slot: Slot) {
         if let Role::Leader(leader) = &mut self.state.role {
             leader.durable = leader.durable.max(slot);
@@ -97,7 +99,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Sends one Accept with the next entries that a follower lacks, or else the snapshot.
+    /// Sends a follower its next entries in one Accept, or a snapshot if they have been compacted.
     fn send_entries(&mut self, to: ProcessId) {
         let State {
             promised,
@@ -116,8 +118,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
         let (entries, bytes) = log.runs().slice(after + 1, bytes_max, size::<M>);
         progress.on_sent(entries.len(), bytes);
-        // Chosen slots may have earlier ballots. A follower that lacks them accepts them in this
-        // one.
+        // Send all entries with the current ballot, even those that were chosen in an earlier one.
         let accept = Message::Accept {
             ballot: *promised,
             after,
@@ -129,7 +130,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(to, accept);
     }
 
-    /// Sends each follower an empty Accept. The responses confirm the ballot and reveal losses.
+    /// Sends each follower an empty Accept. The responses confirm that this server still leads, and
+    /// reveal whether earlier Accepts were lost.
     pub(super) fn send_heartbeats(&mut self) {
         for peer in self.peers() {
             if let Role::Leader(leader) = &self.state.role
@@ -148,7 +150,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A follower responds to Accept or Install.
+    /// Handles a follower's response to Accept or Install.
     pub(super) fn on_response(
         &mut self,
         from: ProcessId,
@@ -166,7 +168,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             matches!(progress.sending, Sending::Snapshot(_)),
         );
         match response {
-            // A snapshot transfer continues unless the log has all entries that the follower lacks.
+            // Continue the snapshot transfer, because the follower still lacks compacted entries.
             Message::Accepted { through, .. } if is_sent_snapshot && through < log.begin() => {}
             Message::Accepted { through, .. } if through <= log.last() => {
                 let rules = &self.protocol.rules;
@@ -190,7 +192,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.on_round(from, round);
     }
 
-    /// Notes for CheckQuorum that a server has responded in this leader's ballot.
+    /// Records that a server has responded in this ballot, so that it counts towards CheckQuorum.
     #[inline(always)]
     pub(super) fn on_heard(&mut self, from: ProcessId) {
         if let (Some(_), Role::Leader(leader)) = (self.protocol.check_quorum, &mut self.state.role)
@@ -199,8 +201,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A leader sends heartbeats, or steps down without a quorum (thesis §6.2). Any other server
-    /// forgets a leader or candidate that was silent for the minimum election timeout.
+    /// Handles the heartbeat timer. A leader sends heartbeats, or steps down if it has lost contact
+    /// with a quorum (Raft thesis §6.2). On any other server, the timer means that the leader or
+    /// candidate has been silent for the minimum election timeout, so the server forgets it.
     pub(super) fn on_heartbeat(&mut self) {
         let Role::Leader(leader) = &mut self.state.role else {
             return self.become_follower(None);

@@ -8,9 +8,9 @@ use crate::replicated_log::{
     Applied, ClientId, Sending, SessionRules, StateMachine, reached_by_quorum, size,
 };
 
-/// A server persists its commit index whenever it commits at least this many bytes at once. If a
-/// restarted server has forgotten that a slot is chosen, and the leader has compacted that slot,
-/// the server must download a whole snapshot.
+/// A server persists its commit index whenever it commits at least this many bytes at once.
+/// Otherwise a restart could make it forget that these slots are chosen, and it would have to
+/// download a whole snapshot if the leader had compacted them.
 const MARKED_BYTES: usize = 1 << 12;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
@@ -27,8 +27,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.commit_through(self.state.log.committed());
     }
 
-    /// A server has acknowledged the slots up to `through`. The leader commits those that a quorum
-    /// has acknowledged, and returns whether there are new ones.
+    /// Commits the slots that a quorum has acknowledged, and returns whether the commit index
+    /// advanced. `through` is the last slot covered by the acknowledgement that has just arrived.
     pub(super) fn learn(&mut self, through: Slot) -> bool {
         let (true, Role::Leader(leader)) = (through > self.state.commit, &self.state.role) else {
             return false;
@@ -69,7 +69,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Applies the slots up to `through`. Only a leader responds to their clients.
+    /// Commits and applies all slots up to and including slot `through`. Only a leader responds to
+    /// clients.
     pub(super) fn commit_through(&mut self, through: Slot) {
         let (state, rules) = (&mut *self.state, &self.protocol.rules);
         let through = through.min(state.log.last());
