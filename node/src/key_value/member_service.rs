@@ -21,11 +21,11 @@ use crate::storage::{self, DiskSpace, Version1Log};
 use crate::tls::Tls;
 use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
 
-/// The most committed entries that a learner may lack when it is promoted.
+/// A learner can be promoted only if it lags by at most this many committed entries.
 const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
-/// How long a leader waits for members to come up or go down before it refuses a change.
+/// How long a leader defers refusing a membership change, in case members come up or go down.
 const SETTLING: Duration = Duration::from_secs(1);
-/// The time after which a leader assumes that the client of a waiting change has given up.
+/// How long a deferred membership change is remembered if its client does not retry it.
 const ABANDONED: Duration = Duration::from_secs(10);
 
 /// [`KeyValue`] with membership changes. [`assemble`](super::assemble) builds a node with it.
@@ -41,10 +41,10 @@ pub struct MemberService {
     listed: ProcessSet,
     forwarder: Forwarder,
     coordinator: Coordinator<(Change, Caller)>,
-    /// Whether the coordinator has decided in this iteration of the event loop. Without this flag,
-    /// it would loop forever on a proposal that Raft refuses.
+    /// Whether the coordinator has already run in this iteration of the event loop. It runs only
+    /// once, because it would otherwise keep repeating a proposal that Raft refuses.
     has_decided: bool,
-    /// Whether [`Self::mark_store`] has been called in this run.
+    /// Whether [`Self::mark_store`] has been called since the node started.
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
@@ -54,8 +54,8 @@ pub struct MemberService {
 }
 
 impl MemberService {
-    /// Wraps the service of a node. `file` has the addresses in the cluster file. The node
-    /// forwards requests to the leader with its own `tls`.
+    /// Adds membership changes to the service `store`. `file` lists the addresses in the cluster
+    /// file. `tls` holds the credentials with which the node forwards requests to the leader.
     pub fn new(
         store: KeyValue,
         cluster: &str,
@@ -79,7 +79,7 @@ impl MemberService {
         }
     }
 
-    /// The protocol for this service.
+    /// Creates the Raft protocol on which this service runs.
     ///
     /// # Errors
     ///
@@ -96,7 +96,8 @@ impl MemberService {
         &mut self.store
     }
 
-    /// Publishes the roster of the applied state, and adopts one that the transport has learned.
+    /// Passes newly applied membership changes to the transport, and adopts the transport's roster,
+    /// which may be a newer one from a peer.
     fn update_roster(&mut self, state: &State<Map>) {
         let changes = state.applied.machine.changes();
         if changes.version() > self.roster.version {
@@ -116,8 +117,8 @@ impl MemberService {
         }
     }
 
-    /// Saves the roster before a membership update is logged. Older releases refuse a store that
-    /// has a roster, which keeps them from misreading the update.
+    /// Saves the roster before a membership update is written to the log. Older releases would
+    /// misread the update, but they refuse to open a store that contains a roster.
     fn mark_store(&mut self) {
         // Save only once. Each write wakes the event loop, so a refused proposal would otherwise be
         // retried in a busy loop.
@@ -126,7 +127,7 @@ impl MemberService {
         }
     }
 
-    /// The members that are connected and have responded lately, and this node.
+    /// This node, and the connected peers that it has heard from within two election timeouts.
     fn up(&self) -> ProcessSet {
         let silence_max = 2 * self.store.settings().election;
         let heard = self.heard.iter();
@@ -160,8 +161,8 @@ impl MemberService {
         let Role::Leader(leader) = &state.role else {
             return self.redirect(state);
         };
-        // Make the client retry until this leader has committed an entry of its own term. Before
-        // that, it may not have applied the latest change.
+        // Make the client retry until this leader has committed an entry in its own term. Until
+        // then, the leader may not have applied the latest membership change.
         if state.commit < leader.first {
             return Response::Pending;
         }
@@ -201,7 +202,7 @@ impl MemberService {
         }
     }
 
-    /// Carries out the coordinator's next decision. Returns the command that it proposes.
+    /// Carries out the coordinator's next decision. Returns the command to propose, if any.
     fn coordinate(&mut self, state: &State<Map>) -> Option<Command> {
         let mut coordinator = std::mem::take(&mut self.coordinator);
         let decision = self
@@ -397,8 +398,8 @@ impl Service<Protocol> for MemberService {
         self.inner().duration(timer)
     }
 
-    /// A new node does not campaign during its probation, while a peer may still report that its
-    /// store was replaced.
+    /// Keeps a new node from campaigning during its probation: the initial period in which the node
+    /// stops if a peer reports that the node used to have a different store.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
         self.store.timeouts.probation = self.peers.probation_left();
         self.inner().duration_in(state, timer)

@@ -35,7 +35,7 @@ impl Metrics {
             gauge.set(value as f64);
         }
         self.waiting.set(waiting as f64);
-        // Export only the top 53 bits of the hash, because an `f64` cannot represent more exactly.
+        // Export only the top 53 bits of the hash, because an `f64` has 53 bits of precision.
         (self.hash).set((state.applied.machine.pairs_hash() >> 11) as f64);
     }
 }

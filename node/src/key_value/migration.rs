@@ -1,9 +1,10 @@
-//! Converts a Raft log of record version 1.
+//! Converts a Raft log from version 1 of the record format to the current version.
 //!
 //! The versions differ only in their sessions: version 1 had no client ids, and a different
 //! eviction rule. No client can use such a session any more, so the conversion removes all sessions
-//! by replaying the log under the old rules. An applied command is kept without its origin.
-//! Duplicate commands, commands of evicted sessions and entries that open a session become no-ops.
+//! by replaying the log under the old rules. A command that takes effect is kept, minus its session
+//! id and sequence number. Duplicate commands, commands from evicted sessions and entries that open
+//! a session become no-ops.
 //!
 //! Each converted entry depends only on the log before it. By the Log Matching property, all nodes
 //! therefore agree on it, wherever their snapshots end.
@@ -20,7 +21,7 @@ use super::{Command, Map, Reply};
 /// The limit on open sessions in version 1, where it was not configurable.
 const SESSIONS_MAX: usize = 1 << 14;
 /// The maximum number of entries in a batch of the converted log. Batches are kept small, because
-/// their memory is freed only as a whole.
+/// one live entry keeps its whole batch in memory.
 const BATCH_MAX: usize = 1 << 10;
 
 #[derive(Deserialize)]
@@ -28,7 +29,7 @@ pub(super) enum Record {
     Term(Term, Option<ProcessId>),
     /// The index after which the log is truncated, and the batches of entries to append there.
     Append(Index, Vec<(Term, Vec<Entry>)>),
-    /// The last position, the chunks, and whether the entries after the snapshot are kept.
+    /// The snapshot's last position, its chunks, and whether the entries after it are kept.
     Snapshot(Position, Vec<Chunk>, bool),
 }
 
@@ -70,7 +71,7 @@ impl Sessions {
         self.open.insert(name, session);
     }
 
-    /// Returns an entry that needs no session and has the same effect on the map.
+    /// Replays `entry`, and returns an equivalent entry that does not use a session.
     fn replay(&mut self, index: Index, entry: Entry) -> raft::Entry<Command> {
         match entry {
             Entry::Command(origin, command)
@@ -101,8 +102,8 @@ impl Sessions {
         raft::Entry::NoOp
     }
 
-    /// Records a command in its session. Returns whether the command is applied, which requires an
-    /// open session and a new sequence number.
+    /// Records a command's sequence number in the session with the id `name`. Returns whether the
+    /// command should be applied, which requires an open session and a new sequence number.
     fn accept(&mut self, index: Index, name: Index, sequence: u64) -> bool {
         let Some(mut session) = self.open.remove(&name) else {
             return false;

@@ -8,9 +8,9 @@
 //! linearizable.
 //!
 //! [`MemberService`] wraps [`KeyValue`] for a Raft cluster, which can [change](Client::change) its
-//! members. [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds a
-//! Multi-Paxos node, whose members are fixed. The service reads either protocol only through
-//! [`ReplicatedLog`].
+//! members. [`assemble`] builds a node with that service. [`assemble_multi_paxos`] builds a node
+//! for a Multi-Paxos cluster, whose members are fixed. `KeyValue` accesses the state of either
+//! protocol only through [`ReplicatedLog`].
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -62,10 +62,10 @@ pub use service::KeyValue;
 pub use settings::KeyValueSettings;
 pub use start::{Located, StartError, Startup};
 
-/// The protocol that the nodes run.
+/// The protocol that the nodes of a Raft cluster run.
 pub type Protocol = Raft<Map>;
 
-/// The name of the protocol in the handshakes of nodes and clients.
+/// The name by which nodes and clients identify the Raft-based protocol in handshakes.
 pub const PROTOCOL: &str = "raft key-value";
 
 /// The protocol of the nodes that [`assemble_multi_paxos`] builds.
@@ -121,18 +121,18 @@ impl Command {
 /// A read-only query of the map.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Query {
-    /// The value of a key. Answered by [`Reply::Value`].
+    /// Reads the value of a key. Answered by [`Reply::Value`].
     Get {
         /// The key.
         key: Bytes,
     },
-    /// Keys and their values, in order. Answered by [`Reply::Pairs`].
+    /// Reads a range of keys and their values, in key order. Answered by [`Reply::Pairs`].
     Range {
         /// The lower bound, inclusive.
         from: Bytes,
         /// The upper bound, exclusive. `None` means no bound.
         to: Option<Bytes>,
-        /// The maximum number of pairs. A reply is also limited in size.
+        /// The maximum number of pairs to return. The reply's size in bytes is also limited.
         limit: u64,
     },
 }
@@ -147,7 +147,7 @@ pub enum Reply {
     Swapped(bool),
     /// The key's value, or `None` if the key is absent.
     Value(Option<Bytes>),
-    /// One page of a range.
+    /// One page of results from a range query.
     Pairs {
         /// The pairs, in ascending order of keys.
         pairs: Vec<(Bytes, Bytes)>,

@@ -1,4 +1,4 @@
-//! The requests of clients and the responses of nodes. Their encoding is part of the wire format.
+//! Client requests and the responses to them. Their encoding is part of the wire format.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{ClientId, Index, Origin, Term};
@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{Chunk, Command, Query, Reply, Summary};
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
     /// Opens a session. Answered by [`Answer::Opened`].
     Open {
-        /// The client.
+        /// The client that will own the session.
         client: ClientId,
     },
     /// Changes the map. Answered by [`Answer::Replied`].
@@ -28,7 +28,7 @@ pub enum Operation {
     Status,
     /// Transfers leadership. Answered by [`Answer::Leads`].
     TransferLeadership {
-        /// The new leader, or `None` for the first follower that has the whole log.
+        /// The node that should take over. `None` selects the first follower to catch up.
         to: Option<ProcessId>,
     },
     /// Begins a consistent backup, which includes all writes acknowledged so far. Answered by
@@ -41,7 +41,7 @@ pub enum Operation {
     CopyPart {
         /// The backup's id.
         backup: u64,
-        /// The number of the part, from 0.
+        /// The zero-based index of the part.
         part: u64,
     },
     /// Requests the recent hashes of this node's map, to compare replicas. Answered by
@@ -62,15 +62,15 @@ pub enum Answer {
     Leads(ProcessId),
     /// A backup has begun.
     Backup {
-        /// The backup's index, number of keys and hash.
+        /// The log index at which the backup was taken, its number of keys and its hash.
         summary: Summary,
         /// The number of parts.
         parts: u64,
     },
     /// A part of a backup.
     Part(Chunk),
-    /// The [hash](super::Map::pairs_hash) of the map after each of its latest changes, with the
-    /// index of the last entry that was applied then.
+    /// The recent [hashes](super::Map::pairs_hash) of the map, oldest first. Each is paired with
+    /// the index of the last log entry that it reflects.
     Hashes(Vec<(Index, u64)>),
 }
 
@@ -99,19 +99,19 @@ pub enum Refusal {
         /// The maximum size of a value, in bytes.
         value_max: u64,
     },
-    /// The leadership transfer has failed: there is no such node, or it was not elected in time.
+    /// The leadership transfer has failed: the target does not exist, or was not elected in time.
     NotTransferred,
     /// The backup is unknown to the node, or has been discarded.
     NoBackup,
-    /// The disk of the leader, or of a follower that its quorum needs, is nearly full. The request
-    /// has no effect.
+    /// The disk is nearly full on the leader, or on a follower that is needed for a quorum. The
+    /// request has no effect.
     DiskNearlyFull,
 }
 
 /// The status of a node.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub struct Status {
-    /// The node.
+    /// The node's id.
     pub node: ProcessId,
     /// The node's role in its term.
     pub role: Role,
@@ -129,10 +129,10 @@ pub struct Status {
     pub keys: u64,
     /// The match index of each follower. Empty unless the node is the leader.
     pub matched: Vec<(ProcessId, Index)>,
-    /// The followers that have lost acknowledged entries, because their disks are older copies.
-    /// Empty unless the node is the leader.
+    /// The followers that have lost acknowledged entries, which indicates that their disks were
+    /// restored from older copies. Empty unless the node is the leader.
     pub forgetful: Vec<ProcessId>,
-    /// Whether the node's disk is nearly full. A leader then accepts no writes except deletes.
+    /// Whether the node's disk is nearly full. If so, a leader accepts no writes except deletes.
     pub is_disk_low: bool,
 }
 

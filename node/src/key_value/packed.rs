@@ -20,9 +20,9 @@ thread_local! {
     static BLOCK: RefCell<BytesMut> = RefCell::default();
 }
 
-/// Copies bytes into a shared block if they are short, and into their own allocation otherwise.
+/// Copies a short byte string into a shared block, or a long one into its own allocation.
 fn pack(bytes: &[u8]) -> Bytes {
-    // This limit also bounds the space wasted at the end of a block.
+    // Packing only short strings also bounds the space wasted at the end of a block.
     if bytes.len() > BLOCK_BYTES.get() / 16 {
         return Bytes::copy_from_slice(bytes);
     }

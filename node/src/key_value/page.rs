@@ -1,8 +1,8 @@
-//! Copy-on-write pages, each of which holds a sorted run of the map's pairs.
+//! Copy-on-write pages, each of which holds a sorted range of the map's key-value pairs.
 //!
 //! A snapshot shares its pages with the map, so taking or restoring one does not visit each pair.
-//! The map copies a shared page before changing it, and the copy still shares the pairs. A snapshot
-//! therefore costs little more memory than the pairs overwritten since it was taken.
+//! The map copies a shared page before changing it, and the copy still shares the pairs. The extra
+//! memory for a snapshot is therefore roughly the size of the pairs overwritten since it was taken.
 
 use std::fmt::{self, Debug};
 use std::hash::BuildHasher;
@@ -19,11 +19,11 @@ use twox_hash::XxHash3_64;
 use super::packed;
 use crate::environment::{Tunable, drop_in_background};
 
-/// The total size of keys and values above which a page is split, unless it has only one pair.
+/// A page with several pairs is split when its keys and values exceed this many bytes.
 const BYTES_MAX: Tunable = Tunable::new("bytes in a page of the map", 32, 1 << 15);
 /// The number of pairs above which a page is split.
 const PAIRS_MAX: Tunable = Tunable::new("pairs in a page of the map", 4, 1 << 7);
-/// A collection with more pages than this is freed in the background.
+/// A map or chunk with more pages than this is freed on a background thread.
 pub(super) const FREED_AT_ONCE_MAX: usize = 1 << 3;
 
 /// A key and its value in one allocation. The layout is the pair's hash, the key's length, the key
@@ -78,7 +78,8 @@ impl Pair {
     }
 }
 
-/// The hash of a pair. It must be stable across releases, because replicas are compared by it.
+/// Hashes a pair. The result must be stable across releases, because it is used to compare
+/// replicas.
 fn pair_hash(key: &[u8], value: &[u8]) -> u64 {
     let value = XxHash3_64::oneshot(value);
     XxHash3_64::oneshot_with_seed(value, key)
@@ -88,8 +89,8 @@ fn pair_hash(key: &[u8], value: &[u8]) -> u64 {
 #[derive(Clone, Default)]
 pub(super) struct Page {
     pairs: Vec<Pair>,
-    /// 16 bits of each key's hash. A search scans these first, because they are contiguous in
-    /// memory.
+    /// A 16-bit hash of each key. A lookup scans these before it compares any keys, which is faster
+    /// because the hashes are contiguous in memory.
     tags: Vec<u16>,
     /// The total size of the keys and values.
     bytes: usize,
@@ -197,12 +198,12 @@ impl Page {
         self.hash = self.hash.wrapping_sub(self.pairs[place].hash());
     }
 
-    /// Whether the page is to be split.
+    /// Whether the page has grown large enough to be split.
     pub(super) fn is_too_long(&self) -> bool {
         self.len() > PAIRS_MAX.get() || self.bytes > BYTES_MAX.get() && self.len() > 1
     }
 
-    /// Whether the page has so few pairs that it may be joined with another such page.
+    /// Whether the page is small enough to be merged with a neighbour that is also small.
     pub(super) fn is_small(&self) -> bool {
         self.len() <= PAIRS_MAX.get() / 4 && self.bytes <= BYTES_MAX.get() / 4
     }
@@ -219,7 +220,7 @@ impl Page {
         second
     }
 
-    /// Adds the pairs of a page whose keys are higher.
+    /// Appends the pairs of `other`. All its keys must be greater than those in this page.
     pub(super) fn append(&mut self, other: &Self) {
         for pair in &other.pairs {
             self.push(pair.clone());

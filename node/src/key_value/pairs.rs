@@ -1,4 +1,4 @@
-//! The keys and values of the map: a state machine that knows nothing of members.
+//! The state machine for the map's keys and values. It does not track cluster membership.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -14,11 +14,11 @@ use crate::environment::Tunable;
 use crate::environment::drop_in_background;
 use quorate::raft::StateMachine;
 
-/// The size at which a snapshot chunk or a range reply ends, in bytes. The last page or pair may
-/// exceed it.
+/// The target size of a snapshot chunk or a range reply, in bytes. The last page or pair that is
+/// added may take the total over this size.
 const CHUNK_BYTES: Tunable = Tunable::new("bytes in a chunk", 64, 1 << 20);
 
-/// A part of a map: some of its pairs, in order.
+/// A part of a snapshot or backup of the map. It holds consecutive key-value pairs.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Chunk {
     written: u64,
@@ -26,7 +26,7 @@ pub struct Chunk {
 }
 
 impl Chunk {
-    /// Creates a chunk that contains only the given pair, to be appended to a snapshot of `beside`.
+    /// Creates a chunk with a single pair, to be appended to a snapshot of the map `beside`.
     pub(super) fn of_pair(beside: &Pairs, key: &[u8], value: &[u8]) -> Self {
         let mut page = Page::default();
         page.put(key, value);
@@ -52,8 +52,8 @@ pub struct Pairs {
     pub(super) written: u64,
 }
 
-/// The lower bound of a page. The inline prefix decides most comparisons without following a
-/// pointer.
+/// The lower bound of a page's key range. Its prefix is stored inline, so that most comparisons
+/// need not follow a pointer.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 struct First {
     /// The key's first 16 bytes, padded with zeros.
@@ -73,8 +73,8 @@ impl From<&[u8]> for First {
     }
 }
 
-/// Frees a large map in the background, because a follower that installs a snapshot drops its map
-/// on the event loop.
+/// Frees a large map in the background. Otherwise a follower would stall its event loop when it
+/// replaces its map with a snapshot.
 impl Drop for Pairs {
     fn drop(&mut self) {
         if self.pages.len() > FREED_AT_ONCE_MAX {
@@ -111,7 +111,7 @@ impl Pairs {
         pages.next_back().map(|(_, page)| &**page)
     }
 
-    /// The page whose range contains the key. It is copied first if a snapshot shares it.
+    /// The page whose range contains the key. Copies the page first if a snapshot shares it.
     fn page_mut(&mut self, key: &[u8]) -> &mut Page {
         if self.pages.is_empty() {
             self.pages.insert(First::from(&[][..]), Arc::default());
@@ -150,7 +150,7 @@ impl Pairs {
         is_there
     }
 
-    /// Joins the page of a key with the one before it, if both are small.
+    /// Merges the page whose range contains `key` into the previous page, if both are small.
     fn join(&mut self, key: &[u8]) {
         let mut pages = self.pages.range_mut(..=First::from(key)).rev();
         if let (Some((first, page)), Some((_, before))) = (pages.next(), pages.next())
@@ -272,7 +272,7 @@ impl StateMachine for Pairs {
     }
 
     fn size(command: &Command) -> usize {
-        /// The size of a command without its keys and values, in bytes, roughly.
+        /// The approximate size of a command in bytes, excluding its key and values.
         const REST: usize = 16;
         let length = |value: &Option<Bytes>| value.as_ref().map_or(0, Bytes::len);
         REST + match command {

@@ -13,9 +13,9 @@ use super::{Map, Replica};
 use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
-/// The minimum interval between decisions grows by one second for this many bytes of live data.
+/// The amount of live data that adds one second to the minimum interval between decisions.
 const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
-/// On a nearly full disk, an early snapshot must be expected to free at least this many bytes.
+/// An early snapshot is taken only if it is expected to free more than this many bytes.
 const GAIN_MIN: Tunable = Tunable::new("gain of an early snapshot", 1 << 16, 1 << 20);
 
 #[derive(Debug)]
@@ -27,7 +27,8 @@ pub(super) struct Reclaim {
     smallest_file: u64,
     /// The size of the live data when the node last decided to shrink the file, in bytes.
     live_then: u64,
-    /// The file shrinks once a snapshot covers this index.
+    /// While space is being reclaimed, the index that a snapshot must cover before the file
+    /// shrinks.
     goal: Option<Index>,
 }
 
@@ -46,7 +47,7 @@ impl Reclaim {
     /// snapshot is due.
     pub(super) fn update(&mut self, state: &Replica<'_>, disk: &DiskSpace, log_bytes_max: u64) {
         self.smallest_file = self.smallest_file.min(disk.occupied());
-        // Wait until the state is current. After a restart, the map is incomplete until the node
+        // Wait until the node has caught up. After a restart, the map is incomplete until the node
         // learns the commit index, so the live data would be underestimated.
         if self.goal.is_some() || !state.is_current || now() < self.next_decision {
             return;
@@ -54,8 +55,9 @@ impl Reclaim {
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
         self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
-        // Estimate the reclaimable space from the changes since the last attempt. Otherwise the
-        // file's fixed overhead would trigger endless attempts.
+        // Estimate the reclaimable space from how much the file has grown and the live data has
+        // shrunk since the last attempt. Comparing their absolute sizes would count the file's
+        // fixed overhead as reclaimable, and trigger endless attempts.
         let grown = disk.occupied().saturating_sub(self.smallest_file);
         let gain = (grown + self.live_then).saturating_sub(live);
         let gain_min = GAIN_MIN.get() as u64;
@@ -89,8 +91,9 @@ impl Reclaim {
     }
 }
 
-/// The time until the next decision. It is random, and longer than shrinking takes, so that the
-/// nodes of a cluster seldom pause their writes at the same time.
+/// The time until the node next considers reclaiming space, given `live` bytes of live data.
+/// Shrinking the file pauses writes, so the interval is random and longer than that pause. This
+/// makes it unlikely that several nodes pause at once.
 pub(super) fn interval(live: u64) -> Duration {
     let seconds = 1.0 + live as f64 / BYTES_PER_SECOND;
     Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))

@@ -1,4 +1,4 @@
-//! Reads the keys and values out of a stopped node's directory, without its cluster.
+//! Reads the keys and values from a stopped node's directory, without contacting other nodes.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use quorate::{multi_paxos, raft};
 use super::{Backup, MULTI_PAXOS, MultiPaxosProtocol, PROTOCOL, migration};
 use crate::storage::{Error, Identity, Store};
 
-/// The contents of one node's store.
+/// The data recovered from the store of a surviving node.
 ///
 /// A node may not know how much of its log is committed, so even its last entry may have been
 /// acknowledged to a client. Recovery therefore applies the whole log. Writes that never reached
@@ -22,13 +22,14 @@ pub struct Survivor {
     /// The protocol's name in the store: [`PROTOCOL`] or [`MULTI_PAXOS`].
     pub protocol: &'static str,
     /// The position of the log's last entry. With Raft, the survivor with the highest position is
-    /// the most up to date. With Multi-Paxos, the term is the highest ballot of any vote.
+    /// the most up to date. With Multi-Paxos, the position's `term` is the highest ballot in the
+    /// log.
     pub last: Position,
     /// The index up to which the node had recorded its log as committed.
     pub committed: Index,
     /// `false` if the log shows that the node is a learner, or was removed.
     pub is_voter: bool,
-    /// The keys and values after the last entry.
+    /// The keys and values that result from applying the whole log.
     pub backup: Backup,
 }
 
@@ -37,7 +38,8 @@ impl Survivor {
     ///
     /// # Errors
     ///
-    /// If the directory has no store, or one that is damaged, in use or of another protocol.
+    /// If the directory has no store, or the store is damaged, is in use or belongs to another
+    /// protocol.
     pub fn read(directory: &Path) -> Result<Self, Error> {
         let (store, identity) = open(directory)?;
         let node = u16::try_from(identity.node).map(ProcessId);
@@ -89,14 +91,14 @@ impl Survivor {
     }
 }
 
-/// Opens the store of any node of any key-value cluster.
+/// Opens a key-value store read-only, whichever node and cluster it belongs to.
 fn open(directory: &Path) -> Result<(Store, Identity), Error> {
     let mut identity = Identity {
         cluster: String::new(),
         node: u64::MAX,
         protocol: PROTOCOL.to_owned(),
     };
-    // Opening with a wrong identity fails with an error that contains the right one.
+    // Discover the store's identity by opening it with a wrong one: the error reports the real one.
     if let Err(Error::Foreign { found, .. }) = Store::open_read_only(directory, &identity) {
         (identity.cluster, identity.node) = (found.cluster, found.node);
         if found.protocol == MULTI_PAXOS {
@@ -113,8 +115,8 @@ fn fold<D: DiskState>(records: Vec<D::Record>) -> D {
     durable
 }
 
-/// Applies the log by starting a single server on it, and returns the server's state. The server's
-/// sessions filter out duplicate commands.
+/// Applies the log in `durable` by starting a one-server cluster from it, and returns the server's
+/// state. The server's sessions filter out duplicate commands.
 fn start<P: Protocol>(protocol: Option<P>, durable: P::Durable) -> P::State {
     let (protocol, me) = (
         protocol.expect("one server is a valid cluster"),

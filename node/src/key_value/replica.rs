@@ -33,7 +33,7 @@ pub struct Replica<'a> {
     pub(super) taken: Option<&'a Snapshot<Map>>,
 }
 
-/// A leader's part of a [`Replica`].
+/// The part of a [`Replica`] that only a leader has.
 #[derive(Debug)]
 pub(super) struct Leadership<'a> {
     pub(super) progress: &'a PerProcess<Progress<Map>>,
@@ -62,11 +62,12 @@ impl Replica<'_> {
 
 type RecordOf<L> = <<L as ReplicatedLog>::Durable as DiskState>::Record;
 
-/// The state of a server of Raft or Multi-Paxos. Only this crate can build a [`Replica`].
+/// A common interface to the state of a Raft or Multi-Paxos server. Only this crate can build the
+/// [`Replica`] that an implementation must return.
 pub trait ReplicatedLog {
     /// The protocol's messages.
     type Message;
-    /// The contents of a disk.
+    /// The state that the server keeps on disk.
     type Durable: DiskState;
     /// The protocol's outputs.
     type Output: Into<Output<Map>>;
@@ -75,14 +76,14 @@ pub trait ReplicatedLog {
     /// index and its last index.
     const GAUGES: [&'static str; 4];
 
-    /// Whether an election transfers entries, and may therefore need more than one election
-    /// timeout. [`ReplicatedLog::timeouts`] allows for that.
+    /// Whether a candidate downloads log entries during its election, which may therefore outlast
+    /// an election timeout. [`ReplicatedLog::timeouts`] takes this into account.
     const HAS_LONG_ELECTIONS: bool;
 
-    /// The state of the server `me`.
+    /// Returns a protocol-independent view of this state. `me` is the server's own id.
     fn replica(&self, me: ProcessId) -> Replica<'_>;
 
-    /// The size of the committed entries after the index `after`, in bytes.
+    /// The total size in bytes of the committed entries from index `after + 1` onwards.
     fn committed_bytes(&self, after: Index, size: impl Fn(&Entry<Command>) -> usize) -> usize;
 
     /// The number of entries that the current leader has yet to commit.
@@ -92,41 +93,42 @@ pub trait ReplicatedLog {
         state.last - state.commit
     }
 
-    /// A value that keeps the log's entries in memory until it is dropped.
+    /// Returns a handle that keeps the log's entries alive, so that another thread can free them.
     fn share_log(&self) -> Box<dyn Any + Send>;
 
-    /// The record of the pending snapshot, and the durable state after that record.
+    /// If a snapshot has been taken but has not replaced the log yet, returns the record that
+    /// stores it and the durable state that results from writing that record.
     fn compaction(&self) -> Option<(RecordOf<Self>, Self::Durable)>;
 
-    /// Whether a follower's response to its leader shows that it has lost acknowledged entries.
-    /// `None` if the message says nothing about that.
+    /// Whether `message` shows that `follower` has lost entries that it had acknowledged. Returns
+    /// `None` if the message is no evidence either way.
     fn has_forgotten(&self, follower: ProcessId, message: &Self::Message) -> Option<bool>;
 
     /// Whether a message only announces the commit index. Such a message can be delayed, because
     /// the next message with entries also carries that index.
     fn is_commit_notice(message: &Self::Message) -> bool;
 
-    /// The range of durations for a timer that is set in this state.
+    /// The range from which the duration of `timer` is drawn when it is set in this state.
     fn timeouts(&self, timeouts: &LogTimeouts, timer: &Timer) -> Durations {
         timeouts.of_server(self.replica(ProcessId(0)).leadership.is_some(), timer)
     }
 
-    /// How the transport treats the messages.
+    /// The transport's options for this protocol's messages, such as how to derive keep-alives.
     fn wire() -> Wire<Self::Message> {
         Wire::default()
     }
 
-    /// For a leader's entries, heartbeat or snapshot chunk, returns the equivalent keep-alive and
-    /// whether the message carries values to store. Returns `None` for other messages.
+    /// If the message is a leader's heartbeat, entries or snapshot chunk, returns a keep-alive that
+    /// can replace it, and whether the original carries values to store. Otherwise returns `None`.
     fn replication(_message: &Self::Message) -> Option<(Self::Message, bool)> {
         None
     }
 
-    /// Converts a log of record version 1.
+    /// Converts a log from version 1 of the record format to the current version.
     ///
     /// # Errors
     ///
-    /// If the log cannot be decoded, or the protocol had no such logs.
+    /// If the log cannot be decoded, or the protocol never used version 1.
     fn migrate(log: Version1Log) -> Result<Vec<RecordOf<Self>>, storage::Error>;
 }
 
@@ -278,8 +280,8 @@ impl ReplicatedLog for multi_paxos::State<Map> {
         Box::new(self.log.clone())
     }
 
-    /// Counts only the votes of the current ballot. Votes of earlier ballots may lie beyond the end
-    /// of the leader's log, and remain there until new commands fill their slots.
+    /// Counts only the votes in the current ballot. A follower may hold older votes beyond the end
+    /// of the leader's log, and these stay uncommitted until new commands overwrite them.
     fn uncommitted(&self) -> u64 {
         let slots = self.commit + 1..=self.log.last();
         slots

@@ -1,4 +1,4 @@
-//! A client's connections to the members of a cluster, which it discovers as they change.
+//! A client's connections to the members of a cluster. They are updated as the membership changes.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
@@ -18,14 +18,13 @@ use crate::transport::{Address, Calls, Error, NoAnswer, Roster, Speaker};
 pub(super) struct Router {
     pub(super) calls: Calls<Response>,
     known: Mutex<Known>,
-    /// Ensures that only one request at a time fetches the roster from a node that has responded at
-    /// another member's address.
+    /// Allows only one call of `learn_from_occupant` at a time to fetch a roster.
     inquiry: Semaphore,
 }
 
 #[derive(Debug)]
 struct Known {
-    /// The latest roster, once the members have changed.
+    /// The latest roster, or `None` if the client has not seen a membership change yet.
     roster: Option<Roster>,
     /// The ids of the current members. This set is never empty.
     members: BTreeSet<ProcessId>,
@@ -37,7 +36,7 @@ impl Known {
     }
 }
 
-/// A call in the encoding that a node understands.
+/// Serialises a call in the format that the receiving node understands.
 struct Encoded<'a> {
     call: &'a Call,
     /// The version of the client's roster, or `None` if the node does not support membership
@@ -73,7 +72,8 @@ impl Router {
         lock(&self.known)
     }
 
-    /// Adopts a roster if it is newer. Returns whether the client now has at least its version.
+    /// Adopts `roster` if it is newer than the client's. Returns whether the client's roster is now
+    /// at least as new as `roster`.
     pub(super) fn learn(&self, roster: &Roster) -> bool {
         let mut known = self.known();
         if roster.version > known.version() && roster.current().next().is_some() {
@@ -104,7 +104,7 @@ impl Router {
         self.known().members.contains(&node)
     }
 
-    /// The member with the next higher id, or else the first.
+    /// The member that follows `node` in id order, wrapping around after the last member.
     pub(super) fn after(&self, node: ProcessId) -> ProcessId {
         let members = &self.known().members;
         let next = members.iter().find(|member| **member > node);
@@ -143,8 +143,8 @@ impl Router {
         }
     }
 
-    /// Requests the roster from the node `found`, which has responded at the address of `node`. It
-    /// may have replaced that member, or the members may have moved.
+    /// Fetches the roster after an unexpected node, `found`, has responded at the address of
+    /// `node`. This happens when a member has been replaced, or when addresses have changed.
     async fn learn_from_occupant(&self, node: ProcessId, found: ProcessId, deadline: Instant) {
         let (Ok(_permit), Some(address)) = (self.inquiry.try_acquire(), self.calls.address(node))
         else {

@@ -1,4 +1,5 @@
-//! The key-value service: it passes the requests of clients to a replicated log, and responds.
+//! The key-value service, which submits client requests to a replicated log and returns the
+//! results.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +32,7 @@ pub struct KeyValue {
     settings: KeyValueSettings,
     pub(super) timeouts: LogTimeouts,
     pub(super) space: Space,
-    /// The term in which the node led at the end of the last iteration of the event loop.
+    /// The node's term, if it was the leader after the previous iteration of the event loop.
     leads: Option<Term>,
     waiting: Waiting,
     window: Window,
@@ -61,8 +62,8 @@ impl KeyValue {
         }
     }
 
-    /// Stops storing values while this disk is nearly full. A leader then transfers leadership or
-    /// accepts only deletes, and a follower falls behind.
+    /// Makes the service stop storing values while `disk` is nearly full. In that state, a leader
+    /// transfers leadership or accepts only deletes, and a follower falls behind.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.space.disk = disk;
@@ -73,8 +74,8 @@ impl KeyValue {
         &self.settings
     }
 
-    /// Serves an operation. If `known` is given, the response mentions only those nodes, because
-    /// the client has no addresses for the others.
+    /// Serves an operation. `known`, if given, is the set of nodes whose addresses the client has.
+    /// The response does not mention any other node.
     pub(super) fn serve(
         &mut self,
         state: &Replica<'_>,
@@ -115,20 +116,21 @@ impl KeyValue {
                 waiting.answer(Ok(Answer::Status(status)));
             }
             Operation::TransferLeadership { to } => match state.leader {
-                // Refuse here, because the server's own refusal may wait for a sync. Meanwhile,
-                // `turned` would mistake the unchanged leader for the result of a transfer.
+                // Refuse at once, because the protocol's own refusal may be delayed by a disk sync.
+                // Meanwhile, `turned` would see that another node leads, and report success.
                 leader if leader != Some(self.me) => {
                     waiting.answer(Err(Refusal::NotLeader { leader }));
                 }
-                // Confirm with a quorum, because this leader may have been deposed without knowing
-                // it.
+                // The target is this node, which already leads. Confirm that with a quorum, because
+                // the node may have been deposed without knowing it.
                 leader if leader == to => self.waiting.confirm(Purpose::Leadership, waiting),
                 _ => self.transfers.request(to, state.epoch, waiting),
             },
         }
     }
 
-    /// Whether an overloaded node refuses the operation. An operator's requests are always served.
+    /// Whether the operation adds load, and should therefore be refused under overload.
+    /// Administrative requests and retries of pending commands do not count.
     fn adds_load(&self, operation: &Operation) -> bool {
         match operation {
             Operation::Open { .. } | Operation::Read(_) => true,
@@ -248,7 +250,7 @@ impl KeyValue {
     }
 }
 
-/// Whether keys and values are short enough.
+/// Whether the operation's keys and values are within `KEY_MAX` and `VALUE_MAX`.
 fn fits(operation: &Operation) -> bool {
     let is_value =
         |value: &Option<bytes::Bytes>| value.as_ref().is_none_or(|value| value.len() <= VALUE_MAX);
@@ -300,8 +302,8 @@ where
         }
         match <P::State as ReplicatedLog>::replication(&message) {
             Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
-            // Drop commit notices too while the node refuses values. Its response would reveal the
-            // gap in its log, and make the leader resend them.
+            // While the node refuses values, drop commit notices too. A Raft follower would reject
+            // them because it lacks the entries, and the leader would resend the values.
             None if <P::State as ReplicatedLog>::is_commit_notice(&message) => {
                 self.space.admits(false).then_some(message)
             }

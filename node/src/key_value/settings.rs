@@ -10,11 +10,11 @@ use quorate::timing::LogTimeouts;
 pub struct KeyValueSettings {
     /// The interval between a leader's heartbeats.
     pub heartbeat: Duration,
-    /// The minimum election timeout. Each timeout is random, up to 1.5 times this value. A new
-    /// leader needs a majority that has not heard from the old one for this long.
+    /// The minimum election timeout. Each timeout is random, up to 1.5 times this value. A
+    /// candidate can win only if a majority has not heard from the old leader for this long.
     pub election: Duration,
-    /// The size of committed entries that triggers a snapshot, in bytes. Each threshold is random,
-    /// up to 1.5 times this value, so that nodes seldom take snapshots at the same time.
+    /// The number of bytes of committed log entries that triggers a snapshot. The actual threshold
+    /// is random, up to 1.5 times this value, so that nodes seldom take snapshots at the same time.
     pub snapshot_bytes: u64,
 }
 
@@ -30,8 +30,8 @@ impl Default for KeyValueSettings {
 }
 
 impl KeyValueSettings {
-    /// All of Raft's [`Extensions`], configured for these timeouts. With them, a leader stays in
-    /// office only as long as it reaches a quorum.
+    /// Returns all of Raft's [`Extensions`], configured for these timeouts. They include
+    /// CheckQuorum, which makes a leader step down when it cannot reach a quorum.
     pub fn extensions(&self) -> Extensions {
         Extensions::all(LogTimeouts::from(self).heartbeats())
     }

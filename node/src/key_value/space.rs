@@ -1,9 +1,9 @@
 //! The service's policy for nearly full disks.
 //!
-//! A follower with a nearly full disk stops storing values, and falls behind. If the quorum needs
-//! that follower, this would keep deletes from committing, and clients could not free any space. In
-//! that case, the leader refuses new values instead, and the follower stores those that are already
-//! in the leader's log.
+//! A follower with a nearly full disk normally stops storing values, and falls behind. A follower
+//! that is needed for a quorum must keep up, however, or deletes could not commit and clients could
+//! not free any space. In that case, the leader refuses new values instead, and the follower stores
+//! those that are already in the leader's log.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,7 +25,7 @@ pub(super) struct Space {
     pub(super) disk: DiskSpace,
     pub(super) neighbours: Arc<Neighbours>,
     pub(super) voters: ProcessSet,
-    /// The latest report that this node has sent to its peers.
+    /// The latest disk space report that this node has sent to its peers.
     announced: Report,
     silence: Silence,
     /// Whether the node is currently refusing its leader's values.
@@ -33,7 +33,7 @@ pub(super) struct Space {
     next_hand_over: Instant,
 }
 
-/// The followers that do not respond to this leader, although they may be connected.
+/// Tracks which followers have stopped responding to this leader, even if they are still connected.
 #[derive(Debug)]
 struct Silence {
     period: Duration,
@@ -44,8 +44,8 @@ struct Silence {
 }
 
 impl Space {
-    /// Creates the policy for the node `me`. A follower counts as down once it has sent nothing for
-    /// between one and two times `silence`.
+    /// Creates the policy for the node `me`. Followers are checked at intervals of length
+    /// `silence`, and count as down if they have sent nothing for a whole interval.
     pub(super) fn new(me: ProcessId, silence: Duration) -> Self {
         Self {
             me,
@@ -68,7 +68,8 @@ impl Space {
         self.silence.silent.remove(from);
     }
 
-    /// The peers that are connected, respond, and are not known to lack space.
+    /// The voting peers that are connected and responsive, and have not reported a nearly full
+    /// disk.
     fn able(&self, reports: Reports) -> ProcessSet {
         let able = reports.connected.without(reports.low);
         able.without(self.silence.silent).both(self.voters)
@@ -79,12 +80,14 @@ impl Space {
         2 * (self.able(reports).len() + usize::from(own)) > self.voters.len()
     }
 
-    /// Whether a quorum needs a follower whose disk is nearly full.
+    /// Whether a connected peer has a nearly full disk, and the nodes with free space are too few
+    /// to form a quorum.
     fn needs_all(&self, reports: Reports) -> bool {
         !reports.low.both(reports.connected).is_empty() && !self.has_quorum(reports)
     }
 
-    /// The reason why a leader refuses a further value, if there is one.
+    /// If this node is the leader and must refuse new values for lack of space, returns the
+    /// refusal.
     pub(super) fn refusal(&self, state: &Replica<'_>) -> Option<Refusal> {
         let leader = state.leadership.as_ref()?;
         if !self.disk.is_low() {
@@ -109,13 +112,13 @@ impl Space {
         (matched >= state.commit && now() >= self.next_hand_over).then_some(best)
     }
 
-    /// Sends the peers any change of this node's report. Returns the target of a leadership
-    /// transfer, if one is due.
+    /// Sends this node's disk space report to its peers if it has changed. Returns the target of a
+    /// leadership transfer, if one is due.
     pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
-        // Clear the flag on becoming leader. `admits` cannot do so, because it runs only for
-        // messages from another leader.
+        // A leader is never behind. Clear the flag here, because `admits`, which normally clears
+        // it, runs only for messages from another leader.
         self.is_behind &= !leads;
         let report = Report {
             is_low: self.disk.is_low(),
@@ -148,9 +151,9 @@ impl Space {
         !self.is_behind && !self.disk.is_low()
     }
 
-    /// Whether the node accepts a message from its leader. After refusing a value, it refuses
-    /// heartbeats too, because its response would reveal the gap and make the leader resend the
-    /// value.
+    /// Whether the node accepts a message from its leader. After refusing a value, the node refuses
+    /// heartbeats too. Responding to one would reveal the missing entry, and make the leader resend
+    /// the value.
     pub(super) fn admits(&mut self, has_values: bool) -> bool {
         let reports = self.neighbours.reports();
         let is_spare =

@@ -1,5 +1,5 @@
-//! The startup of a member. The node opens its store, checks that the store is its own, joins the
-//! cluster if it was added later, and finds its address.
+//! The startup sequence of a member. The node opens its store, checks that the store is its own,
+//! joins the cluster unless it is one of the initial nodes, and determines its address.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,11 +17,10 @@ use crate::transport::{self, CallError, listen};
 
 /// How long a joining node waits for a leader.
 const JOIN_PATIENCE: Duration = Duration::from_secs(60);
-/// If a node cannot listen on its address, it asks its peers for a new address for at most this
-/// long.
+/// How long a node that cannot listen on its address spends asking whether the address has changed.
 const MOVE_PATIENCE: Duration = Duration::from_secs(3);
 
-/// The flags and files with which a member is started.
+/// The configuration for starting a member, taken from command-line flags and files.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Startup<'a> {
@@ -29,13 +28,14 @@ pub struct Startup<'a> {
     nodes: &'a [Address],
     me: ProcessId,
     directory: &'a Path,
-    /// The store incarnations of the initial nodes, if the cluster file lists them.
+    /// The random id (incarnation) of each initial node's store, if the cluster file lists them.
+    /// These ids reveal when a node's disk has been replaced.
     pub disks: Disks,
     /// The contents of the roster file.
     pub roster: Option<&'a Roster>,
     /// The settings that must match those recorded in the store.
     pub fixed: FixedSettings,
-    /// The bytes that the store of a joining node preallocates.
+    /// The number of bytes to preallocate when a joining node creates its store.
     pub room: u64,
     /// The node's credentials, or `None` for plain text.
     pub tls: Option<Tls>,
@@ -47,7 +47,7 @@ pub struct Startup<'a> {
 #[derive(Debug)]
 pub struct Located {
     store: Store,
-    /// The roster of a node that the cluster file does not list.
+    /// The roster that records this node's join, or `None` if it is one of the initial nodes.
     joined: Option<Roster>,
     relocation: Option<Relocation>,
     address: Address,
@@ -56,7 +56,7 @@ pub struct Located {
     newest: Roster,
 }
 
-/// Why a member does not start.
+/// An error that prevents a member from starting.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "the text of each error explains it")]
@@ -95,8 +95,8 @@ pub enum StartError {
 }
 
 impl<'a> Startup<'a> {
-    /// Prepares the start of the node `me`. `nodes` has the addresses of the cluster's initial
-    /// nodes.
+    /// Creates the default configuration for the node `me`. `nodes` lists the addresses of the
+    /// cluster's initial nodes.
     pub fn new(cluster: &'a str, nodes: &'a [Address], me: ProcessId, directory: &'a Path) -> Self {
         Self {
             cluster,
@@ -112,7 +112,7 @@ impl<'a> Startup<'a> {
         }
     }
 
-    /// Checks that one of the initial nodes may create its store.
+    /// Checks that this node, which must be one of the initial nodes, may create a new store.
     ///
     /// # Errors
     ///
@@ -147,7 +147,7 @@ impl<'a> Startup<'a> {
     ///
     /// # Errors
     ///
-    /// If the store fails, or no roster has the node.
+    /// If the store cannot be read, or no known roster lists the node.
     pub fn locate(
         &self,
         store: Store,
@@ -169,8 +169,8 @@ impl<'a> Startup<'a> {
     }
 
     /// Listens on the member's address. If that fails, the node asks its peers whether its address
-    /// changed while it was down. Any peer can answer, because the cluster may have no leader until
-    /// this node runs.
+    /// changed while it was down. It accepts an answer from any peer, because the cluster may be
+    /// unable to elect a leader without this node.
     ///
     /// # Errors
     ///
@@ -238,7 +238,8 @@ impl<'a> Startup<'a> {
         while roster.disk(node).is_none() {
             roster = client.overview().await.map_err(StartError::Join)?.roster;
         }
-        // Save the roster now, so that the next start needs no leader even if this start fails.
+        // Save the roster now, so that the node can restart without a leader even if the rest of
+        // this startup fails.
         let mut batch = Batch::new();
         batch.keep_roster(node, &roster)?;
         store.write(batch)?;
@@ -302,7 +303,8 @@ impl Located {
         &self.newest
     }
 
-    /// Completes the settings for [`assemble`](super::assemble), and returns the store.
+    /// Fills in the address and rosters that [`assemble`](super::assemble) needs in `settings`, and
+    /// returns the store.
     pub fn into_store(self, settings: &mut MemberSettings) -> Store {
         (settings.joined, settings.relocation) = (self.joined, self.relocation);
         settings.listens_at = Some((self.address, self.newest.version));

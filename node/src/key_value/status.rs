@@ -9,11 +9,11 @@ use super::{KeyValueSettings, Replica, Role, Status};
 use crate::environment::Tunable;
 use crate::storage::DiskSpace;
 
-/// The number of consecutive rejections after which a follower's disk is reported as an older copy.
-/// A single rejection may be a delayed message from an earlier connection.
+/// A follower is reported to have lost data after it rejects already acknowledged entries this many
+/// times in a row. A single rejection may be a delayed message from an earlier connection.
 const REJECTIONS: u32 = 3;
 
-/// The number of hashes that a node remembers: one for each advance of its commit index.
+/// The maximum number of map hashes that a node keeps. It adds one when its commit index advances.
 const HASHES_MAX: Tunable = Tunable::new("remembered hashes", 1, 1 << 10);
 
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ pub(super) struct Observations {
     /// How many times in a row each follower has rejected entries that it had acknowledged to this
     /// leader.
     rejections: BTreeMap<ProcessId, u32>,
-    /// The latest hashes of the map, by the index of the last applied entry.
+    /// The recent hashes of the map, each with the index of the last entry that it reflects.
     hashes: VecDeque<(Index, u64)>,
 }
 

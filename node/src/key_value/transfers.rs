@@ -1,5 +1,5 @@
-//! Leadership transfers: those that clients request, and those of a leader that stops or lacks
-//! space.
+//! Leadership transfers. A leader starts one when a client requests it, before shutting down, or
+//! when its disk is nearly full.
 
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Request, Term};
@@ -9,7 +9,7 @@ use super::{Answer, Map, Refusal, Replica};
 use crate::environment::Levels;
 use crate::transport::Reports;
 
-/// The state of a node's departure: a leader transfers leadership before its node stops.
+/// The progress of the leadership transfer that a leader attempts before it shuts down.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 enum Departure {
     /// The node is not stopping, or is not the leader.
@@ -23,9 +23,9 @@ enum Departure {
 
 #[derive(Debug, Default)]
 pub(super) struct Transfers {
-    /// The targets of the transfers that were not submitted yet.
+    /// The targets of the transfers that have not been submitted yet. `None` means any follower.
     requested: Vec<Option<ProcessId>>,
-    /// The waiting clients, each with the term of its request.
+    /// The clients that are waiting for a transfer, each with the term in which it asked.
     waiting: Vec<(Term, WaitingClient)>,
     departure: Departure,
 }
@@ -36,7 +36,7 @@ impl Transfers {
         self.waiting.push((term, client));
     }
 
-    /// Requests a transfer for which no client waits.
+    /// Queues a transfer on the node's own initiative, so there is no client to respond to.
     pub(super) fn hand_over(&mut self, to: ProcessId) {
         self.requested.push(Some(to));
     }
@@ -50,9 +50,10 @@ impl Transfers {
         !self.requested.is_empty()
     }
 
-    /// Chooses a target for each transfer that has none, if some peer runs an older release that
-    /// cannot take over. Such a peer is recognised by its missing disk report. If no peer
-    /// qualifies, the target is `me`, so the transfer fails at once.
+    /// Steers transfers away from peers on older releases, which cannot take over. Such peers are
+    /// recognisable because they send no disk space report. If one is connected, each transfer
+    /// without a target is directed to the most up-to-date of the other peers. If there is no other
+    /// peer, the target is `me`, which makes the transfer fail at once.
     pub(super) fn avoid_older(&mut self, state: &Replica<'_>, me: ProcessId, reports: Reports) {
         let current = reports
             .connected
@@ -79,7 +80,7 @@ impl Transfers {
         self.waiting.drain(..).map(|(_, client)| client).collect()
     }
 
-    /// Called when this node becomes leader. Transfers from earlier terms have then failed.
+    /// Called when this node becomes leader. Reports the transfers from earlier terms as failed.
     pub(super) fn on_election(&mut self, term: Term) {
         for (_, client) in self.waiting.extract_if(.., |(asked, _)| *asked < term) {
             client.answer(Err(Refusal::NotTransferred));
@@ -92,8 +93,8 @@ impl Transfers {
         }
     }
 
-    /// Whether the node may stop. A leader transfers leadership first, and stays until it knows the
-    /// new leader, to which it redirects clients.
+    /// Prepares for shutdown, and returns whether the node may stop now. A leader first tries to
+    /// transfer leadership, and keeps running until it can redirect clients to the new leader.
     pub(super) fn leave(&mut self, state: &Replica<'_>) -> bool {
         let Some(leader) = &state.leadership else {
             return self.departure == Departure::None || state.leader.is_some();

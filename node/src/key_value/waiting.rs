@@ -17,7 +17,7 @@ use crate::window::Arrival;
 pub(super) enum Purpose {
     /// The output is sent to the client as its answer.
     Reply,
-    /// The backup with this number begins after a linearizable read.
+    /// The backup with this id begins once a linearizable read has completed.
     Backup(u64),
     /// A linearizable read confirms that this node is still the leader.
     Leadership,
@@ -26,7 +26,7 @@ pub(super) enum Purpose {
 #[derive(Debug)]
 pub(super) struct WaitingClient {
     caller: Caller,
-    /// The nodes that the response may name. `None` allows all.
+    /// The nodes whose addresses the client knows, or `None` for all. The response names no others.
     known: Option<ProcessSet>,
     pub(super) purpose: Purpose,
     pub(super) arrival: Arrival,
@@ -62,9 +62,9 @@ impl WaitingClient {
 pub(super) struct Waiting {
     proposals: Vec<Proposal<Command>>,
     reads: Vec<(Ticket, Query)>,
-    /// The clients that wait for a session or a read.
+    /// The clients that are waiting for a session to open or for a read to complete.
     by_ticket: HashMap<Ticket, WaitingClient>,
-    /// The clients that wait for a command, each with the index for which it was proposed.
+    /// The clients that are waiting for a command's result, each with the command's log index.
     by_origin: HashMap<Origin, (WaitingClient, Index)>,
     /// The index up to which the server has replied to commands.
     replied: Index,
@@ -75,7 +75,7 @@ impl Waiting {
         self.by_ticket.len() + self.by_origin.len()
     }
 
-    /// Whether an earlier attempt of this command is waiting.
+    /// Whether an earlier attempt at the command identified by `origin` is still pending.
     pub(super) fn has(&self, origin: &Origin) -> bool {
         self.by_origin.contains_key(origin)
     }
@@ -166,9 +166,9 @@ impl Waiting {
         self.replied = last;
     }
 
-    /// Forgets commands that were committed without a reply, because their session had already
-    /// applied a later command. To amortise the scan, it runs only when they are the majority of
-    /// waiting commands. `last` is the log's last index.
+    /// Forgets commands that were committed but will never get a reply, because their session had
+    /// already applied a later command. To amortise its cost, the scan runs only when most of the
+    /// waiting commands are of this kind. `last` is the log's last index.
     pub(super) fn forget_past_commands(&mut self, last: Index) {
         if self.by_origin.len() as u64 > 2 * last.saturating_sub(self.replied) {
             self.by_origin.retain(|_, (_, index)| *index > self.replied);

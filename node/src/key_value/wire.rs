@@ -1,6 +1,7 @@
-//! Derives a keep-alive from the first bytes of a partly received message.
+//! Derives a keep-alive from the first bytes of a partly received message, so that the receiver
+//! does not time out while a large message is arriving.
 //!
-//! In both protocols, every message begins with its variant number and its term or ballot. A
+//! Every Raft or Multi-Paxos message begins with its variant number and its term or ballot. A
 //! keep-alive depends only on these, so it can be derived from an empty message of the same kind.
 
 use quorate::replicated_log::{Entries, Position, Term};

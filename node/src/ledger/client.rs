@@ -22,9 +22,9 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client of the named cluster and protocol. `nodes` has the coordinator and then the
-    /// shards, in the order of their ids. `patience` is the total timeout of each request,
-    /// including retries.
+    /// Creates a client for the named cluster and protocol. `nodes` lists the coordinator's
+    /// address, followed by the shards' addresses in id order. `patience` is the total timeout of
+    /// each request, including retries.
     pub fn new(
         cluster: &str,
         protocol: &str,
@@ -35,7 +35,7 @@ impl Client {
         Self { calls, patience }
     }
 
-    /// Connects with these credentials, or in plain text if there are none.
+    /// Sets the client's TLS credentials. With `None`, the client connects in plain text.
     #[must_use]
     pub fn with_tls(mut self, tls: Option<Tls>) -> Self {
         self.calls = self.calls.with_tls(tls);
@@ -98,8 +98,8 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// If the request is refused, or the shard stays unreachable or the account locked until the
-    /// timeout.
+    /// If the request is refused, or times out because the shard is unreachable or the account is
+    /// locked.
     pub async fn balance(&self, account: &str) -> Result<Amount, CallError> {
         self.read_balance(account).await
     }

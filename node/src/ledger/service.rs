@@ -27,7 +27,7 @@ pub const ACCOUNT_MAX: usize = 1 << 10;
 /// The maximum number of changes in one transfer.
 pub const CHANGES_MAX: usize = 1 << 10;
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
     /// Requests the coordinator to apply these changes atomically. Answered by
@@ -39,8 +39,9 @@ pub enum Operation {
     Status,
 }
 
-/// Decodes a list of changes, but keeps at most `CHANGES_MAX + 1`, which suffices to refuse it.
-/// This bounds memory, because a change of 2 bytes on the wire takes 32 in memory.
+/// Decodes a list of changes, but keeps at most `CHANGES_MAX + 1`, which is enough to detect that
+/// the list is too long. This bounds memory use: 2 bytes on the wire can decode to a 32-byte
+/// change.
 fn first_changes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Change>, D::Error> {
     struct Changes;
 
@@ -92,21 +93,21 @@ pub struct Status {
     /// The number of unfinished transfers at a coordinator, or of undecided transactions at a
     /// shard.
     pub under_way: u64,
-    /// The number of transactions that the commit protocol remembers. Three-phase commit forgets
-    /// only abandoned ones.
+    /// The number of transactions for which the commit protocol still holds state. With three-phase
+    /// commit, this includes finished transactions, unless they were abandoned before voting.
     pub remembered: u64,
     /// The number of accounts at a shard.
     pub accounts: u64,
     /// The prepared transactions whose outcome the shard does not know, with their changes.
     pub in_doubt: Vec<(TransactionId, Vec<Change>)>,
-    /// Whether the node's disk is nearly full. A coordinator then accepts no transfers.
+    /// Whether the node's disk is nearly full. If so, a coordinator refuses new transfers.
     pub is_disk_low: bool,
 }
 
 /// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct LedgerSettings {
-    /// The timeout for the shards' work, and for their votes.
+    /// The timeout for the shards to execute their parts of a transaction, and for them to vote.
     pub deadline: Duration,
     /// The interval between retransmissions.
     pub resend: Duration,
@@ -140,15 +141,15 @@ impl From<&LedgerSettings> for CommitTimeouts {
     }
 }
 
-/// A protocol whose timers have durations.
+/// An atomic commit protocol, with the name and timer durations that a node needs to run it.
 pub trait Timed: AtomicCommit {
-    /// The handshake name of a ledger that uses this protocol.
+    /// The protocol name that the ledger's nodes and clients exchange in handshakes.
     const NAME: &'static str;
 
     /// How long a timer runs.
     fn duration(timer: &Self::Timer, settings: &LedgerSettings) -> Duration;
 
-    /// The number of transactions that a process remembers.
+    /// The number of transactions for which a process still holds state.
     fn remembered(state: &Self::State) -> usize;
 }
 
@@ -183,12 +184,10 @@ impl<R: three_phase_commit::Rules> Timed for three_phase_commit::ThreePhaseCommi
 #[derive(Debug)]
 pub struct Accounts {
     settings: LedgerSettings,
-    /// The pending requests. Their tickets are placeholders until they are submitted.
+    /// The pending requests. Each has a placeholder ticket until `submit` assigns the real one.
     pending: PendingRequests<Request>,
     shards: u16,
-    /// The number of transactions in doubt, as a metric.
     in_doubt: Gauge,
-    /// The number of transactions that the commit protocol remembers, as a metric.
     remembered: Gauge,
 }
 
@@ -204,7 +203,7 @@ impl Accounts {
         }
     }
 
-    /// Refuses transfers while this disk is nearly full.
+    /// Makes the service refuse transfers while `disk` is nearly full.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.pending.disk = disk;
@@ -220,8 +219,8 @@ impl Accounts {
         )
     }
 
-    /// The lane of an operation: a bit set of the shards that it needs. A failed shard therefore
-    /// delays only its own transfers.
+    /// Returns the operation's lane (queue), identified by a bit set of the shards that it needs.
+    /// With separate lanes, a failed shard delays only the transfers that involve it.
     fn lane(&self, operation: &Operation) -> u64 {
         let Operation::Transfer(changes) = operation else {
             return 0;
@@ -307,8 +306,8 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         Wire::without_repeats()
     }
 
-    /// Drops new work while the disk is exhausted. The shard still finishes the transactions that
-    /// it has begun.
+    /// Drops `Work` messages, which start new transactions, while the disk is critically full. The
+    /// shard still finishes the transactions that it has begun.
     fn screen(&mut self, message: Message<P::Message>) -> Option<Message<P::Message>> {
         let is_work = matches!(message, Message::Work { .. });
         (!is_work || !self.pending.disk.is_exhausted()).then_some(message)
@@ -345,7 +344,7 @@ impl<P: Timed> Service<Ledger<P>> for Accounts {
         }
     }
 
-    /// The records have the same encoding and meaning as in version 1.
+    /// Decodes the log without conversion, because the records are unchanged since version 1.
     fn migrate(&self, log: Version1Log) -> Result<Vec<RecordOf<Ledger<P>>>, storage::Error> {
         log.decode()
     }
