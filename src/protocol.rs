@@ -33,7 +33,7 @@ pub use timers::with_timers;
 pub struct ProcessId(pub u16);
 
 impl ProcessId {
-    /// The process as an index into a list of all processes.
+    /// Returns the id as an index into a list of all processes.
     #[inline]
     pub fn index(self) -> usize {
         usize::from(self.0)
@@ -50,13 +50,13 @@ impl Debug for ProcessId {
 /// it. Rejecting higher numbers prevents arithmetic overflow.
 pub const NUMBER_MAX: u64 = 1 << 62;
 
-/// The most by which one message raises a term or a ballot. Without this limit, one forged message
-/// could exhaust the numbers, and stop a cluster permanently. If forged messages have raised some
-/// processes above others, each further message closes a part of the gap.
+/// The maximum amount by which one message can raise a process's term or ballot. Without this
+/// limit, one forged message could exhaust the numbers, and stop a cluster permanently. A process
+/// that is further behind than this catches up over several messages.
 pub const RAISE_MAX: u64 = 1 << 32;
 
-/// The most writes, or entries of a log, that a process may miss. A number that is further ahead is
-/// forged.
+/// The maximum number of writes or log entries by which a process can plausibly lag. A sequence
+/// number or index that is further ahead is assumed to be forged.
 pub(crate) const MISSED_MAX: u64 = 1 << 48;
 
 /// Plain data that can be compared, hashed, serialised and sent between threads. Messages, records,
@@ -134,7 +134,7 @@ pub trait Protocol {
     type Message: Data;
     /// A timer of a process.
     type Timer: Data;
-    /// The contents of a process's disk. A protocol without disks has `()`.
+    /// The contents of a process's disk. Use `()` if the protocol stores nothing.
     type Durable: DiskState;
     /// A request from the application to a process.
     type Request: Data;
@@ -147,7 +147,7 @@ pub trait Protocol {
     /// The display name of a process: its role, with a number if several processes have that role.
     fn name(&self, process: ProcessId) -> String;
 
-    /// The state of `me` before its [`Input::Start`].
+    /// The state of the process `me` before it handles [`Input::Start`].
     fn initial(&self, me: ProcessId) -> Self::State;
 
     /// Handles one input at the process `me`. Updates `state`, and requests effects in order.
@@ -164,12 +164,12 @@ pub trait Protocol {
     /// timers from the state, so that they do not enlarge the state space.
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 
-    /// The meaning of a timer that is set in `state`. Only models with accurate timers call this
-    /// method. A driver with a real clock does not need it.
+    /// Classifies a timer that is set in `state`, so that a model with accurate timeouts knows when
+    /// the timer may fire. A driver with a real clock does not need this method.
     fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind;
 
-    /// The contents of the disk that `state` implies, once all pending records are durable. The
-    /// model checker verifies that applying the pending records to the disk gives this value.
+    /// The contents that the disk of a process in `state` will have once all pending records are
+    /// durable. The model checker verifies this by applying the pending records to the disk.
     fn durable(&self, state: &Self::State) -> Self::Durable;
 }
 
@@ -190,7 +190,7 @@ pub trait DiskState: Clone + Debug + Default + Eq + Hash + Send + 'static {
     fn sums_up(record: &Self::Record) -> bool;
 }
 
-/// The records of a protocol.
+/// The type of the records that the protocol `P` writes to disk.
 pub type RecordOf<P> = <<P as Protocol>::Durable as DiskState>::Record;
 
 /// The uninhabited record type of a protocol without disks.
@@ -242,25 +242,26 @@ impl<R: Data> DiskState for Option<R> {
         self.iter().cloned().collect()
     }
 
-    /// Replacing the log at every write would cost more than the occasional checkpoint.
+    /// Returns `false`, although each record supersedes all earlier ones. Rewriting the log at
+    /// every write would cost more than an occasional checkpoint.
     fn sums_up(_: &R) -> bool {
         false
     }
 }
 
-/// The meaning of a timer, for an environment whose timers are accurate.
+/// The purpose of a timer. It determines when the timer may fire in a model with accurate timeouts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum TimerKind {
     /// An ordinary timeout, which implies nothing about other processes.
     Plain,
-    /// A failure detector that suspects the given process after a silence. An accurate timer fires
+    /// A failure detector's timeout for hearing from the given process. An accurate timer fires
     /// only if that process is down, or partitioned from the timer's owner.
     Suspects(ProcessId),
     /// An election timeout. The process tries to become leader, which may preempt other candidates.
-    /// Accurate timers start one campaign at a time.
+    /// With accurate timers, only one process campaigns at a time.
     Campaigns {
-        /// The epoch (a term) whose leader the process waits for; 0 where leaders send no
-        /// heartbeats.
+        /// The epoch (term or ballot) in which the process expects a leader's heartbeats, or 0 if
+        /// the protocol has no heartbeats.
         epoch: u64,
     },
     /// A leader's heartbeat interval. Each heartbeat restarts the receiver's election timer, if
@@ -278,7 +279,7 @@ impl TimerKind {
         matches!(self, Self::Campaigns { .. })
     }
 
-    /// Whether this is a heartbeat that restarts the other timer.
+    /// Whether `self` is a heartbeat timer whose heartbeats restart the election timer `other`.
     pub fn restarts(self, other: Self) -> bool {
         match (self, other) {
             (Self::Heartbeat { epoch }, Self::Campaigns { epoch: of }) => epoch >= of,
@@ -303,21 +304,21 @@ pub enum Input<P: Protocol + ?Sized> {
     Timeout(P::Timer),
     /// The application submits a request.
     Submit(P::Request),
-    /// All records that were written before [`Effects::report_durable`] was called with this
-    /// position are durable.
+    /// The response to [`Effects::report_durable`], with the position that was passed to it. All
+    /// records that were written before that call are now durable.
     Durable(u64),
 }
 
 /// An action that a step requests from its driver.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub enum Effect<P: Protocol + ?Sized> {
-    /// Write a *forced* record: nothing that follows may be sent or emitted before it is durable.
+    /// Write a *forced* record. All later messages and outputs are held back until it is durable.
     Persist(RecordOf<P>),
     /// Write a *lazy* record. It eventually becomes durable, after all earlier records. No message
     /// or output waits for it.
     Append(RecordOf<P>),
-    /// When all records so far are durable, step the process with [`Input::Durable`] of this
-    /// position.
+    /// Deliver [`Input::Durable`] once all records written so far are durable. The number is a
+    /// position of the protocol's choice, such as a log index, and is passed back unchanged.
     ReportDurable(u64),
     /// Send a message. It may be lost, duplicated or reordered.
     Send {
@@ -334,28 +335,28 @@ pub enum Effect<P: Protocol + ?Sized> {
     CancelTimer(P::Timer),
 }
 
-/// The receiver of a step's effects, in order: a list, or a driver that carries them out. See
-/// [`Effect`] for the meaning of each.
+/// A sink that receives a step's effects in order. It may collect them in a list, or carry them out
+/// directly. See [`Effect`] for the meaning of each.
 pub trait Effects<P: Protocol + ?Sized> {
-    /// [`Effect::Persist`].
+    /// Writes a record that later messages and outputs wait for. See [`Effect::Persist`].
     fn persist(&mut self, record: RecordOf<P>);
 
-    /// [`Effect::Append`].
+    /// Writes a record without delaying messages or outputs. See [`Effect::Append`].
     fn append(&mut self, record: RecordOf<P>);
 
-    /// [`Effect::ReportDurable`].
+    /// Requests a notification once all records so far are durable. See [`Effect::ReportDurable`].
     fn report_durable(&mut self, position: u64);
 
-    /// [`Effect::Send`].
+    /// Sends a message. See [`Effect::Send`].
     fn send(&mut self, to: ProcessId, message: P::Message);
 
-    /// [`Effect::Emit`].
+    /// Emits an output to the application. See [`Effect::Emit`].
     fn emit(&mut self, output: P::Output);
 
-    /// [`Effect::SetTimer`].
+    /// Starts or restarts a timer. See [`Effect::SetTimer`].
     fn set_timer(&mut self, timer: P::Timer);
 
-    /// [`Effect::CancelTimer`].
+    /// Cancels a timer. See [`Effect::CancelTimer`].
     fn cancel_timer(&mut self, timer: P::Timer);
 
     /// Passes an effect to the corresponding method.
@@ -373,7 +374,7 @@ pub trait Effects<P: Protocol + ?Sized> {
 }
 
 impl<P: Protocol + ?Sized> dyn Effects<P> + '_ {
-    /// One [`Effect::Send`] of the same message to each of `to`.
+    /// Sends a copy of `message` to each of the given processes. See [`Effect::Send`].
     pub fn send_all(&mut self, to: impl IntoIterator<Item = ProcessId>, message: &P::Message) {
         for to in to {
             self.send(to, message.clone());
@@ -391,7 +392,7 @@ impl<P: Protocol + ?Sized> EffectList<P> {
         Self::default()
     }
 
-    /// The effects so far.
+    /// The effects collected so far, in order.
     pub fn as_slice(&self) -> &[Effect<P>] {
         &self.0
     }
@@ -401,7 +402,7 @@ impl<P: Protocol + ?Sized> EffectList<P> {
         self.0.drain(..)
     }
 
-    /// Takes the effects out, leaving none.
+    /// Returns all effects, leaving the list empty.
     pub fn take(&mut self) -> Vec<Effect<P>> {
         core::mem::take(&mut self.0)
     }

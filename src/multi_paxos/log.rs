@@ -1,7 +1,8 @@
 //! An acceptor's votes: a ballot and a value for each slot.
 //!
-//! An acceptor accepts in order, so its log has no gaps. Unlike Raft's, it is never truncated,
-//! because a later slot may hold a chosen value. Ballots therefore need not ascend along it:
+//! An acceptor accepts slots in order, so its log has no gaps. Unlike in Raft, overwriting a slot
+//! never truncates the log, because a later slot may hold a chosen value. A later slot can
+//! therefore have a lower ballot, as after this Accept in ballot 3:
 //!
 //! ```text
 //! slot       1  2  3  4
@@ -15,7 +16,8 @@ use derive_where::derive_where;
 use super::{Ballot, Slot};
 use crate::replicated_log::{Batch, Entries, Entry, Runs};
 
-/// The votes after a snapshot. A leader may also keep a tail of those that the snapshot covers.
+/// The votes in the slots after the latest snapshot. A leader may also keep the last votes that the
+/// snapshot covers, to send them to lagging followers.
 #[derive_where(Clone, Default)]
 #[derive(Eq, Hash, PartialEq)]
 pub struct Log<C> {
@@ -27,7 +29,7 @@ pub struct Log<C> {
 }
 
 impl<C> Log<C> {
-    /// The slot before the first one in memory.
+    /// The slot just before the first slot that is still held in memory.
     pub fn begin(&self) -> Slot {
         self.begin
     }
@@ -37,12 +39,12 @@ impl<C> Log<C> {
         self.before
     }
 
-    /// The commit index that is written to disk. Later slots may also be chosen.
+    /// The commit index as recorded on disk. It may lag behind the server's actual commit index.
     pub fn committed(&self) -> Slot {
         self.committed
     }
 
-    /// The last slot, or the end of the snapshot.
+    /// The last slot that holds a vote, or the snapshot's last slot if the log is empty.
     pub fn last(&self) -> Slot {
         self.last
     }
@@ -74,7 +76,7 @@ impl<C> Log<C> {
         batches.map(|(_, batch)| batch).collect()
     }
 
-    /// A copy of the log that has only the slots after `before`.
+    /// Returns a copy of the log that starts at slot `before + 1`.
     pub(super) fn behind(&self, before: Slot) -> Self {
         let mut log = Self::default();
         log.compact(before, before);
@@ -87,8 +89,8 @@ impl<C> Log<C> {
         self.committed = slot.min(self.last).max(self.committed);
     }
 
-    /// Overwrites the slots that follow `after`, except for those that the snapshot covers. Entries
-    /// that would leave a gap are ignored.
+    /// Writes `entries` starting at slot `after + 1`, skipping any slots that the snapshot covers.
+    /// Does nothing if the write would leave a gap in the log.
     pub(super) fn write(&mut self, after: Slot, entries: Entries<C>) {
         if after == self.last {
             return entries.into_batches().for_each(|batch| self.push(batch));
@@ -112,8 +114,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// Merges `votes` into the slots that follow `after`. An empty slot takes the offered vote. An
-    /// occupied slot takes it if `adopts(held_ballot, offered_ballot)` is true.
+    /// Merges `votes` into the log, starting at slot `after + 1`. An empty slot takes the offered
+    /// vote. An occupied slot takes it if `adopts(held_ballot, offered_ballot)` is true.
     pub(super) fn merge(
         &mut self,
         after: Slot,
@@ -138,11 +140,11 @@ impl<C> Log<C> {
         self.write(after, merged);
     }
 
-    /// Compacts the log for a snapshot that ends at `before`. The slots after `begin` stay in
-    /// memory.
+    /// Compacts the log for a snapshot whose last slot is `before`. The slots from `begin + 1`
+    /// onwards stay in memory.
     pub(super) fn compact(&mut self, before: Slot, begin: Slot) {
         self.runs.drop_through(begin);
-        // Only a wrong rule installs a snapshot that ends before the first slot in memory.
+        // Discard the log if a gap separates it from the snapshot. Only faulty `Rules` allow this.
         if begin < self.begin {
             *self = Self::default();
         }

@@ -8,18 +8,20 @@ use crate::protocol::NUMBER_MAX;
 use crate::replicated_log::probe::KEEP_ALIVE;
 use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
 
-/// A Prepare with this `after` requests no votes. It only keeps the acceptor from campaigning.
+/// A slot beyond the end of every log. A Prepare with this value in its `after` field requests
+/// no votes, and only keeps the acceptor from campaigning.
 pub(super) const NO_VOTES: Slot = NUMBER_MAX;
 
-/// A message between servers. `round` is the leader's latest read round, which responses echo.
+/// A message between servers. The `round` fields serve linearizable reads: the leader sends the
+/// number of its latest read round, and followers echo it to confirm that it still leads.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
 #[non_exhaustive]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Message<M: StateMachine> {
-    /// Phase 1a: a candidate requests a promise, and the votes in the slots that follow `after`. If
-    /// those are compacted, it requests the snapshot's chunk with the number `chunk` instead.
+    /// Phase 1a: a candidate requests a promise, and the acceptor's votes from slot `after + 1`
+    /// onwards. If those are compacted, the acceptor sends the snapshot chunk at index `chunk`.
     Prepare {
         ballot: Ballot,
         after: Slot,
@@ -36,8 +38,8 @@ pub enum Message<M: StateMachine> {
     },
     /// Phase 1b: a promise with a snapshot chunk, because some requested slots are compacted.
     Compacted { ballot: Ballot, part: Part<M> },
-    /// Phase 2a: a leader proposes entries for the slots that follow `after`. The slots up to
-    /// `commit` are chosen. Without entries, this is a heartbeat or a
+    /// Phase 2a: a leader proposes `entries`, starting at slot `after + 1`. `commit` is the
+    /// leader's commit index. Without entries, this is a heartbeat or a
     /// [probe](replicated_log::is_probe).
     Accept {
         ballot: Ballot,
@@ -46,52 +48,53 @@ pub enum Message<M: StateMachine> {
         commit: Slot,
         round: u64,
     },
-    /// Phase 2b: the acceptor has accepted each slot up to `through` in this ballot, or knows that
-    /// it is chosen.
+    /// Phase 2b: for each slot in `1..=through`, the acceptor either has voted in this ballot or
+    /// knows the chosen value.
     Accepted {
         ballot: Ballot,
         through: Slot,
         round: u64,
     },
-    /// The acceptor has ignored an Accept of the slots that follow `after`, because it can
-    /// acknowledge only those up to `through`.
+    /// The acceptor has ignored an Accept that starts at slot `after + 1`, because it would leave a
+    /// gap. `through` is the last slot that the acceptor can acknowledge.
     Missing {
         ballot: Ballot,
         after: Slot,
         through: Slot,
         round: u64,
     },
-    /// The slots up to `commit` are chosen. This message has no response.
+    /// A leader announces its commit index. The receiver does not acknowledge this message.
     Commit { ballot: Ballot, commit: Slot },
     /// The sender has promised this ballot, which is higher than that of the request (§2.2).
     Rejected { ballot: Ballot },
-    /// A leader sends a chunk of its snapshot. The response to the last one is `Accepted`.
+    /// A leader sends a chunk of its snapshot. The follower responds with `Received`, or with
+    /// `Accepted` once the snapshot is complete.
     Install {
         ballot: Ballot,
         part: Part<M>,
         round: u64,
     },
-    /// A follower needs the chunk with the number `next` of the snapshot that ends at `last`.
+    /// A follower requests the snapshot chunk at index `next`. `last` identifies the snapshot.
     Received {
         ballot: Ballot,
         last: Position,
         next: u64,
         round: u64,
     },
-    /// A server that has promised this ballot asks whether it should campaign (thesis §9.6).
+    /// A server asks whether it should campaign (thesis §9.6). `ballot` is its current promise.
     RequestPreVote { ballot: Ballot },
-    /// The sender has no leader. It echoes the ballot of the request, and promises nothing.
+    /// The sender grants a pre-vote, which is not a promise. `ballot` echoes the request.
     PreVote { ballot: Ballot },
-    /// A `RequestPreVote` that also describes the sender's log. The sender has committed up to
-    /// `held.after`, and holds the votes in `held`.
+    /// A `RequestPreVote` that also describes the sender's log. `held.after` is the sender's commit
+    /// index, and `held` identifies the votes that directly follow it.
     RequestPreVoteHolding { ballot: Ballot, held: Span },
-    /// A `Prepare` for the slots that follow `held.after`. The candidate already holds the votes in
-    /// `held`, so the promise may omit them.
+    /// A `Prepare` for the slots from `held.after + 1` onwards. The candidate already has the votes
+    /// that `held` identifies, so the promise may omit them.
     PrepareHolding { ballot: Ballot, held: Span },
-    /// A part of a promise has arrived. This is the [keep-alive](Message::keep_alive) of a promise.
+    /// The [keep-alive](Message::keep_alive) that is delivered while a large promise is arriving.
     Promising { ballot: Ballot },
-    /// A leader announces that these votes of an earlier ballot are chosen. This message has no
-    /// response.
+    /// A leader announces that the votes in the span `chosen`, cast in an earlier ballot, are
+    /// chosen. The receiver does not acknowledge this message.
     Learn { ballot: Ballot, chosen: Span },
     /// A leader transfers leadership: the receiver begins phase 1 at once (thesis §3.10).
     TimeoutNow { ballot: Ballot },
@@ -120,9 +123,9 @@ impl<M: StateMachine> Message<M> {
         *ballot
     }
 
-    /// A substitute to deliver while this message is still arriving, or if the receiver cannot
-    /// store it. The substitute keeps the ballot from timing out, and changes no log. Returns
-    /// `None` for kinds of message that are always small.
+    /// Returns a small substitute to deliver while this message is still arriving, or if the
+    /// receiver cannot store it. The substitute keeps the receiver from timing out, and does not
+    /// change its log. Returns `None` for kinds of message that are always small.
     pub fn keep_alive(&self) -> Option<Self> {
         match *self {
             Self::Accept { ballot, round, .. } | Self::Install { ballot, round, .. } => {
@@ -161,7 +164,8 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// Whether no number that a server computes with, or stores, exceeds [`NUMBER_MAX`].
+    /// Whether the ballots and slots that the receiver would store or use in arithmetic are all at
+    /// most [`NUMBER_MAX`].
     pub(super) fn is_possible(&self) -> bool {
         let highest = match self {
             Self::Promise { after, votes, .. } => {
@@ -193,7 +197,7 @@ pub enum Output<M: StateMachine> {
         /// The entries, with the ballot in which this server has accepted them.
         entries: Entries<M::Command>,
     },
-    /// An output that Raft has too. `Committed` appears only when a snapshot is installed.
+    /// An output shared with Raft. It is `Committed` only when a snapshot is installed.
     Common(replicated_log::Output<M>),
 }
 

@@ -1,11 +1,12 @@
-//! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies
-//! them.
+//! Multi-Paxos: one instance of Paxos for each slot of a log, and a state machine that applies the
+//! chosen values in order.
 //!
 //! *Sources.* L. Lamport: *Paxos Made Simple*, 2001, to which plain section numbers refer. H.
 //! Howard, R. Mortier: *Paxos vs Raft*, 2020. D. Ongaro's thesis, 2014, for reads and Pre-Vote.
 //!
 //! Every server is a proposer, an acceptor and a learner. One ballot covers all slots, so a leader
-//! runs phase 1 once, and then only phase 2 (§3).
+//! runs phase 1 once, and only phase 2 from then on (§3). In the diagram, a *forced* write must be
+//! durable before the server sends anything further, whereas a *lazy* write need not be.
 //!
 //! ```text
 //! client      proposer                               acceptor
@@ -19,10 +20,10 @@
 //!             Commit                              →  commits, applies
 //! ```
 //!
-//! Any server that reaches a quorum can lead, because it catches up in phase 1. The members are
-//! fixed. Requests, timers and the driver's duties are those of [Raft](crate::raft). A driver whose
-//! peers may run version 0.1.1 sends them each message [without
-//! additions](Message::without_additions).
+//! Any server that can reach a quorum can lead, because it catches up in phase 1. The members are
+//! fixed. Requests, timers and the driver's duties are the same as in [Raft](crate::raft). A driver
+//! must [convert](Message::without_additions) each message that it sends to a peer that may be
+//! running version 0.1.1.
 //!
 //! ```
 //! use quorate::cluster::Cluster;
@@ -82,12 +83,12 @@ pub use rules::{Published, Rules};
 pub use span::Span;
 pub use state::{Candidate, Leader, Role, State};
 
-/// A ballot, from 1. With `n` servers, server `i` owns `i`, `i + n`, `i + 2n` and so on.
+/// A ballot number. With `n` servers, the server with id `i` owns `i + 1`, `i + 1 + n` and so on.
 pub type Ballot = u64;
-/// A slot of the log, from 1.
+/// An index into the log. The first slot is 1.
 pub type Slot = u64;
 
-/// The protocol: servers, rules and limits.
+/// The Multi-Paxos protocol, configured with its servers, rules and limits.
 #[derive_where(Clone, Debug; R)]
 pub struct MultiPaxos<M, R: Rules = Published> {
     servers: ProcessSet,
@@ -101,7 +102,7 @@ pub struct MultiPaxos<M, R: Rules = Published> {
 }
 
 impl<M: StateMachine> MultiPaxos<M> {
-    /// The published protocol, for this number of servers.
+    /// Creates the protocol with the published rules and the given number of servers.
     ///
     /// # Errors
     ///
@@ -122,12 +123,12 @@ impl<M: StateMachine> MultiPaxos<M> {
 }
 
 impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
-    /// Enables Pre-Vote (thesis §9.6): a server begins phase 1 only if a quorum has no leader. A
-    /// rejoining server then does not depose a working leader. A server that would need a long
-    /// download becomes leader only if better candidates fail.
+    /// Enables Pre-Vote (thesis §9.6): a server begins phase 1 only if a quorum knows of no leader.
+    /// This keeps a rejoining server from deposing a working leader. A server that is far behind
+    /// becomes leader only if more up-to-date candidates fail.
     ///
-    /// A server that has heard from a leader or a candidate sets [`Timer::Heartbeat`], which must
-    /// run for the minimum election timeout.
+    /// A server that has heard from a leader or a candidate refuses pre-votes until its
+    /// [`Timer::Heartbeat`] fires. The driver must run that timer for the minimum election timeout.
     #[must_use]
     pub fn with_pre_vote(mut self) -> Self {
         self.has_pre_vote = true;
@@ -135,7 +136,7 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     }
 
     /// Makes a leader step down after this many heartbeats in a row without responses from a quorum
-    /// (thesis §6.2). Together they should last at least an election timeout.
+    /// (thesis §6.2). That many heartbeat intervals should add up to at least an election timeout.
     #[must_use]
     pub fn with_check_quorum(mut self, heartbeats: NonZeroU16) -> Self {
         self.check_quorum = Some(heartbeats);
@@ -143,8 +144,8 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     }
 
     /// Enables exponential back-off. The [timeouts](crate::timing::LogTimeouts) double after each
-    /// [ballot without a leader](State::leaderless). Phase 1 can then finish even if its two syncs
-    /// and its round trip take longer than the initial election timeout.
+    /// [ballot that elects no leader](State::leaderless). This lets phase 1 finish even if its two
+    /// disk syncs and its round trip take longer than the initial election timeout.
     #[must_use]
     pub fn with_back_off(mut self) -> Self {
         self.has_back_off = true;
@@ -252,12 +253,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.emit(Output::Common(output));
     }
 
-    /// Refuses a request, which has no effect.
     fn refuse(&mut self, request: Request<M>, why: Refusal) {
         self.output(replicated_log::Output::Refused { request, why });
     }
 
-    /// Refuses a request that only a leader serves.
+    /// Refuses a request because this server is not the leader, and names the leader if it is
+    /// known.
     fn redirect(&mut self, request: Request<M>) {
         let leader = self.state.leader(self.me);
         self.refuse(request, Refusal::NotLeader { leader });

@@ -1,10 +1,10 @@
-//! Linearizable reads without a slot (thesis §6.4).
+//! Linearizable reads that do not write to the log (thesis §6.4).
 //!
-//! A read must see every write that was acknowledged before it began. Writes of lower ballots are
-//! among the slots that phase 1 has recovered, so the read waits until those are applied. Writes of
+//! A read must see every write that was acknowledged before it began. Writes from lower ballots are
+//! in the slots that phase 1 has recovered, so the read waits until those are applied. Writes from
 //! higher ballots are ruled out once a quorum has responded to a message that the leader sent after
-//! the read began. Each request therefore begins a *round*, which messages carry and responses
-//! echo.
+//! the read began. To recognise such responses, the leader starts a new *round* for each read
+//! request. Its messages carry the round number, and the responses echo it.
 
 use alloc::vec::Vec;
 
@@ -32,7 +32,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.answer_reads();
     }
 
-    /// A follower has responded to a message of this round.
+    /// Records that a follower has echoed the read round `round`, and answers any reads now ready.
     pub(super) fn on_round(&mut self, from: ProcessId, round: u64) {
         if let Role::Leader(leader) = &mut self.state.role
             && leader.progress[from].round < round.min(leader.round)
@@ -42,7 +42,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Answers the reads whose round is confirmed and whose slot is applied.
+    /// Answers each pending read once a quorum has confirmed its round, and the leader has applied
+    /// all the slots that the read must see.
     pub(super) fn answer_reads(&mut self) {
         let (protocol, commit) = (self.protocol, self.state.commit);
         let Role::Leader(leader) = &mut self.state.role else {

@@ -11,7 +11,7 @@ use super::{Ballot, Log, Slot};
 use crate::protocol::DiskState;
 use crate::replicated_log::{Entries, Snapshot, StateMachine};
 
-/// A record of a server's disk.
+/// A record on a server's disk.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -25,14 +25,15 @@ pub enum Record<M: StateMachine> {
         /// server must still know after a restart that they are chosen.
         commit: Slot,
     },
-    /// Votes. They overwrite their own slots, and leave later ones alone.
+    /// Votes in consecutive slots. They replace any older votes there, and later slots are kept.
     Accepted {
         /// The slot before the first vote.
         after: Slot,
         /// The values, with the ballot of the votes.
         entries: Entries<M::Command>,
     },
-    /// The slots up to here are chosen, so a restart can apply them at once.
+    /// The slots up to and including this one are chosen, so a restarted server applies them at
+    /// once.
     Committed(Slot),
     /// A snapshot replaces the slots that it covers. The promise and all later slots stay.
     Snapshot(Arc<Snapshot<M>>),

@@ -20,7 +20,8 @@ pub trait Rules: Send + Sync {
     }
 
     /// An acceptor answers Prepare with a promise unless it has promised a higher ballot (§2.2,
-    /// phase 1b). An equal ballot is allowed, because a proposer repeats Prepare for each chunk.
+    /// phase 1b). An equal ballot is allowed, because a candidate fetches a large promise in parts,
+    /// with one Prepare for each.
     fn promises(&self, promised: Ballot, ballot: Ballot) -> bool {
         promised <= ballot
     }
@@ -31,15 +32,15 @@ pub trait Rules: Send + Sync {
         promised <= ballot
     }
 
-    /// An acceptor's promise after it handles `ballot` in either phase. Accepting implies promising
-    /// (§2.2), and one promise covers all slots (§3).
+    /// The ballot that an acceptor has promised after handling `ballot`, where `before` is its
+    /// previous promise. Accepting implies promising (§2.2), and one promise covers all slots (§3).
     fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
         let _ = phase;
         before.max(ballot)
     }
 
-    /// A candidate counts only promises for its current ballot (§2.2, phase 2a). An earlier promise
-    /// does not report the votes that were cast since.
+    /// A candidate counts only promises for its current ballot (§2.2, phase 2a). A promise for an
+    /// earlier ballot would omit any votes that the acceptor has cast in the meantime.
     fn counts_promise(&self, current: Ballot, ballot: Ballot) -> bool {
         ballot == current
     }
@@ -51,7 +52,7 @@ pub trait Rules: Send + Sync {
     }
 
     /// A candidate adopts the vote with the highest ballot (§2.2, P2c). It compares each slot
-    /// separately, because ballots need not ascend along a log.
+    /// separately, because a later slot in a log may have a lower ballot.
     fn adopts(&self, held: Ballot, offered: Ballot) -> bool {
         held < offered
     }
@@ -81,13 +82,14 @@ pub trait Rules: Send + Sync {
         accepted == ballot
     }
 
-    /// A leader counts only responses of its current ballot, both for commits and for reads (§2.3).
+    /// A leader counts only responses in its current ballot, both for commits and for reads (§2.3).
     fn counts_response(&self, current: Ballot, ballot: Ballot) -> bool {
         ballot == current
     }
 
-    /// Whether an acknowledgement removes the message that ends at `last` from the flow control
-    /// window (thesis §10.2.2). Acknowledgements are cumulative, because earlier ones may be lost.
+    /// Whether an acknowledgement removes a message from the flow control window (thesis §10.2.2).
+    /// `last` is the message's last slot. Acknowledgements are cumulative, because some may be
+    /// lost.
     fn frees_window(&self, last: Slot, acknowledged: Slot) -> bool {
         last <= acknowledged
     }
@@ -111,15 +113,16 @@ pub trait Rules: Send + Sync {
     }
 
     /// A server grants a pre-vote unless it is *engaged* (thesis §9.6). It is engaged if it is a
-    /// leader or candidate, or has recently heard from one. Candidates count because phase 1 may be
-    /// slow, and must not be preempted forever.
+    /// leader or candidate, or has recently heard from one. Candidates are included because a slow
+    /// phase 1 could otherwise be preempted every time.
     fn grants_pre_vote(&self, is_engaged: bool) -> bool {
         !is_engaged
     }
 
-    /// If a pre-candidate would need a long download from this server, this server is the better
-    /// candidate. It then grants the pre-vote only after its own campaign has failed, which
-    /// suggests that it cannot reach a quorum.
+    /// Whether this server supports a pre-candidate. If the pre-candidate would have to download a
+    /// lot from this server, this server is the better candidate. In that case, it grants the
+    /// pre-vote only after its own campaign has failed, which suggests that it cannot reach a
+    /// quorum.
     fn supports(&self, is_long_download: bool, has_failed: bool) -> bool {
         !is_long_download || has_failed
     }
@@ -147,14 +150,13 @@ pub trait Rules: Send + Sync {
         unanswered < max
     }
 
-    /// Whether a snapshot that ends at `last` is useless to a server that has committed up to
-    /// `commit`.
+    /// Whether a snapshot is obsolete, because the receiver has already committed its last slot.
     fn is_old_snapshot(&self, commit: Slot, last: Slot) -> bool {
         last <= commit
     }
 
-    /// A chunk extends a partly received snapshot only if both belong to the same snapshot.
-    /// Snapshots are identified by their last positions.
+    /// A chunk is added to a partly received snapshot only if it belongs to that snapshot. A
+    /// snapshot is identified by the position of the last entry that it covers.
     fn continues_snapshot(&self, so_far: Position, last: Position) -> bool {
         so_far == last
     }
@@ -165,8 +167,8 @@ pub trait Rules: Send + Sync {
     }
 
     /// A command is a duplicate unless its sequence number exceeds `applied`, the last one that its
-    /// session applied (thesis §6.3). Lower numbers count too, because an old proposal can be
-    /// chosen after a newer one.
+    /// session applied (thesis §6.3). Lower numbers are also treated as duplicates, because an old
+    /// proposal can be chosen after a newer one.
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence <= applied
     }

@@ -1,9 +1,9 @@
-//! Snapshots: they replace the votes in chosen slots.
+//! Snapshots, which replace the votes in a chosen prefix of the log.
 //!
-//! A leader sends its snapshot to a follower that lacks such slots, as in Raft. An acceptor also
-//! sends its snapshot to a candidate that asks for them, because an empty promise would let the
-//! candidate propose other values there. Installing a snapshot keeps the promise and all later
-//! votes.
+//! A leader sends its snapshot to a follower that needs compacted slots, as in Raft. An acceptor
+//! also sends its snapshot to a candidate that asks for such slots. If it reported no votes
+//! instead, the candidate could propose other values for slots that are already chosen. A server
+//! that installs a snapshot keeps its promise and its votes in later slots.
 
 use alloc::sync::Arc;
 
@@ -24,8 +24,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Replaces a prefix of the log with the held snapshot. A leader retains some of the covered
-    /// entries for lagging followers.
+    /// Replaces a prefix of the log with the pending snapshot, taking one first if necessary. A
+    /// leader retains some of the covered entries for lagging followers.
     pub(super) fn on_compact(&mut self) {
         if self.state.taken.is_none() {
             self.on_take_snapshot();
@@ -47,8 +47,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.output(Output::Compacted { last });
     }
 
-    /// The record is forced. Otherwise an acceptor could restart during a transfer, and go on with
-    /// the chunks of another snapshot of the same slots.
+    /// Forces the snapshot to disk before any of its chunks is sent. Otherwise an acceptor could
+    /// crash while sending it, take a different snapshot of the same slots, and continue with that
+    /// one. The receiver would mix chunks from both.
     fn persist_snapshot(&mut self, snapshot: Arc<Snapshot<M>>) {
         self.state.snapshot = Some(Arc::clone(&snapshot));
         self.persist(Record::Snapshot(snapshot));
@@ -63,8 +64,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A candidate fetches a snapshot from one acceptor at a time. After installing it, the
-    /// candidate requests the remaining votes from all acceptors.
+    /// Handles a snapshot chunk sent in response to Prepare. A candidate fetches a snapshot from
+    /// one acceptor at a time, installs it, and then requests the remaining votes from all
+    /// acceptors.
     pub(super) fn on_compacted(&mut self, from: ProcessId, ballot: Ballot, part: Part<M>) {
         let so_far = |step: &Self| {
             (step.state.installing.as_ref()).map(|(sender, it)| (*sender, it.last, it.chunks.len()))
@@ -89,7 +91,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A follower receives a chunk of its leader's snapshot.
+    /// Handles a chunk of the leader's snapshot.
     pub(super) fn on_install(
         &mut self,
         from: ProcessId,
@@ -125,8 +127,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         (self.protocol.rules).is_old_snapshot(self.state.commit, part.last.index)
     }
 
-    /// Takes a chunk. Returns the number of the next one, or `None` if the snapshot is now
-    /// installed.
+    /// Adds a chunk to the snapshot that is being received. Returns the index of the next chunk
+    /// needed, or `None` if the snapshot is now complete and installed.
     fn receive(&mut self, from: ProcessId, part: Part<M>) -> Option<u64> {
         let missed = part.last.index.saturating_sub(self.state.log.last());
         if !may_have_missed(missed, self.state.promised) {
@@ -163,8 +165,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         None
     }
 
-    /// A leader begins to send a follower the latest snapshot: one chunk, until the follower
-    /// responds.
+    /// Starts sending the latest snapshot to a follower. Only the first chunk is sent until the
+    /// follower responds.
     pub(super) fn begin_snapshot(&mut self, to: ProcessId) {
         if let (Role::Leader(leader), Some(snapshot)) = (&mut self.state.role, &self.state.snapshot)
         {
@@ -173,7 +175,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A follower needs the chunk `next`. The leader sends more, as far as flow control allows.
+    /// Handles a follower's request for its next chunk. Sends as many chunks as flow control
+    /// allows.
     pub(super) fn on_received(&mut self, from: ProcessId, last: Position, next: u64) {
         let limits = &self.protocol.limits;
         if self.send_chunk(from, |sent| {
@@ -190,12 +193,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A follower has rejected a slot, which may be that of a probe.
+    /// Handles a `Missing` response. If it answers a probe, starts recovering any lost chunks.
     pub(super) fn on_probed(&mut self, from: ProcessId, after: Slot) {
         self.resend(from, |sent| sent.on_rejected(after));
     }
 
-    /// Sends what `next` returns, if the follower is being sent a snapshot.
+    /// If a snapshot is being sent to the follower, sends the probe or chunk that `next` selects.
     fn resend(&mut self, to: ProcessId, next: impl FnOnce(&mut SentSnapshot<M>) -> Option<Resend>) {
         if let Role::Leader(leader) = &mut self.state.role
             && let Sending::Snapshot(sent) = &mut leader.progress[to].sending

@@ -1,8 +1,8 @@
 //! Spans identify votes by ballot and slot, to avoid sending values that the receiver already has.
 //!
-//! A ballot proposes one value for each slot, so two votes of the same slot and ballot have the
-//! same value. After a failover or a restart, most servers hold the same votes after their commit
-//! index.
+//! A ballot proposes one value for each slot, so two votes with the same slot and ballot have the
+//! same value. After a failover or a restart, most servers hold the same uncommitted votes. The
+//! protocol takes advantage of this in three ways:
 //!
 //! * A candidate sends the span of its votes, and a promise omits those that the acceptor shares.
 //! * Votes that a quorum shares are chosen (§2.3), so the new leader does not propose them again.
@@ -14,7 +14,7 @@ use super::{Ballot, Candidate, Log, Message, Phase, Record, Role, Rules, ServerS
 use crate::protocol::ProcessId;
 use crate::replicated_log::{StateMachine, reached_by_quorum};
 
-/// The votes of one ballot in consecutive slots, without their values.
+/// A range of consecutive slots whose votes have the same ballot. The values are omitted.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Span {
@@ -22,13 +22,13 @@ pub struct Span {
     pub ballot: Ballot,
     /// The slot before the first vote.
     pub after: Slot,
-    /// The slot of the last vote. It equals `after` if there is none.
+    /// The slot of the last vote. In an empty span, it equals the `after` field.
     pub through: Slot,
 }
 
 impl<C> Log<C> {
-    /// The last slot of the run that starts at `after + 1` and whose ballots all satisfy `is_same`.
-    /// Returns `after` if the run is empty.
+    /// Scans the log from slot `after + 1` while the ballots satisfy `is_same`. Returns the last
+    /// matching slot, or `after` if the first slot does not match.
     pub(super) fn end_of_run(&self, after: Slot, is_same: impl Fn(Ballot) -> bool) -> Slot {
         let mut runs = self.runs().range(after + 1, self.last());
         let other = runs.find(|(_, ballot, _)| !is_same(*ballot));
@@ -37,7 +37,7 @@ impl<C> Log<C> {
 }
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The longest span that starts directly after the commit index.
+    /// The longest span of this server's votes that starts at its first uncommitted slot.
     pub(super) fn held(&self) -> Span {
         let (log, after) = (&self.state.log, self.state.commit);
         let ballot = log.ballot(after + 1).unwrap_or(0);
@@ -48,7 +48,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The slot up to which this server's votes match `span`, starting at `after + 1`.
+    /// Compares this server's votes with `span`, starting at slot `after + 1`. Returns the last
+    /// slot before they differ or either ends.
     pub(super) fn shared(&self, span: Span, after: Slot) -> Slot {
         let (log, rules) = (&self.state.log, &self.protocol.rules);
         if after < span.after.max(log.before()) {
@@ -58,7 +59,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         end.min(span.through).max(after)
     }
 
-    /// The slot up to which a quorum shares the votes of this candidate.
+    /// The slot up to which a quorum has the same votes as this candidate. Those votes are chosen.
     pub(super) fn chosen_earlier(&self, candidate: &Candidate<M>) -> Slot {
         let (protocol, held) = (self.protocol, self.held());
         let shared = |server| match server == self.me {
@@ -80,7 +81,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// Sends `Learn` with the leader's `inherited` span, unless the follower has acknowledged those
-    /// slots. It precedes each Accept, because the follower may have been down until now.
+    /// slots. The leader repeats this before each Accept, in case the follower has missed it.
     #[inline(always)]
     pub(super) fn send_inherited(&mut self, to: ProcessId) {
         if let Role::Leader(leader) = &self.state.role
@@ -92,8 +93,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Commits this server's votes that match `chosen`. The record is forced, because later
-    /// acknowledgements in this ballot include these slots, and must remain valid after a restart.
+    /// Commits this server's votes that match the span `chosen`. The commit index is forced to
+    /// disk, because later acknowledgements in this ballot cover these slots, and must remain valid
+    /// after a restart.
     pub(super) fn on_learn(&mut self, from: ProcessId, ballot: Ballot, chosen: Span) {
         if !self.follow(from, ballot) {
             return;

@@ -1,4 +1,4 @@
-//! The state of a server while it is up.
+//! The in-memory state of a running server.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -15,14 +15,14 @@ use crate::replicated_log::{
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct State<M: StateMachine> {
-    /// The highest ballot that the server has promised. A candidate or leader has promised its own.
-    /// On disk.
+    /// The highest ballot that the server has promised. For a candidate or leader, this is its own
+    /// ballot. Stored on disk.
     pub promised: Ballot,
-    /// The latest vote in each slot after the snapshot. On disk.
+    /// The latest vote in each slot after the snapshot. Stored on disk.
     pub log: Log<M::Command>,
-    /// The latest snapshot. On disk.
+    /// The latest snapshot. Stored on disk.
     pub snapshot: Option<Arc<Snapshot<M>>>,
-    /// The slots up to here are known to be chosen, and are applied.
+    /// The commit index. All slots up to and including it are chosen, and have been applied.
     pub commit: Slot,
     /// The result of applying the chosen entries.
     pub applied: Applied<M>,
@@ -39,17 +39,18 @@ pub struct State<M: StateMachine> {
     pub leaderless: u8,
 }
 
-/// A server's role as a proposer. It is an acceptor and a learner in every role.
+/// A server's role as a proposer. In every role, the server is also an acceptor and a learner.
 #[derive_where(Clone, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub enum Role<M: StateMachine> {
-    /// The server proposes nothing. It may know a leader.
+    /// The server is not proposing. The field is its leader, if it knows one.
     #[derive_where(default)]
     Follower(Option<ProcessId>),
-    /// With Pre-Vote: the server has answered a candidate's Prepare within the minimum election
-    /// timeout.
+    /// With Pre-Vote: the server has recently answered a candidate's Prepare, and refuses pre-votes
+    /// until the minimum election timeout has passed.
     Voter,
-    /// The server has the pre-votes of these servers, including its own (thesis §9.6).
+    /// The server is collecting pre-votes (thesis §9.6). The set holds the servers that have
+    /// granted one, including itself.
     PreCandidate(ProcessSet),
     /// The server is in phase 1.
     Candidate(Candidate<M>),
@@ -57,41 +58,42 @@ pub enum Role<M: StateMachine> {
     Leader(Leader<M>),
 }
 
-/// A candidate's part of the state.
+/// The state that only a candidate has.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct Candidate<M: StateMachine> {
-    /// The servers whose promises are complete, including the candidate.
+    /// The servers whose promises have arrived in full, including the candidate itself.
     pub promises: ProcessSet,
-    /// The slot up to which each incomplete promise has arrived.
+    /// For each server whose promise is arriving in parts, the last slot received so far.
     pub received: PerProcess<Slot>,
     /// The slot up to which each server has reported the same votes as the candidate's own.
     pub shared: PerProcess<Slot>,
-    /// The highest reported vote in each slot that the candidate has not committed.
+    /// For each uncommitted slot, the vote with the highest ballot reported so far.
     pub adopted: Log<M::Command>,
 }
 
-/// A leader's part of the state.
+/// The state that only a leader has.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct Leader<M: StateMachine> {
     /// The last slot that phase 1 has recovered.
     pub recovered: Slot,
-    /// The last votes that the leader knew to be chosen when phase 1 ended.
+    /// The span of votes that ended at the commit index when this server became leader. Followers
+    /// that hold the same votes can commit them without receiving the values again.
     pub inherited: Option<Span>,
     /// The slot up to which the leader's own votes are durable.
     pub durable: Slot,
-    /// The progress of each server. The leader's own is unused.
+    /// The replication progress of each server. The leader's own entry is unused.
     pub progress: PerProcess<Progress<M>>,
     /// The reads that are pending, oldest first.
     pub reads: VecDeque<PendingReads<M>>,
-    /// The latest read round.
+    /// The number of the latest read round. Each read request starts a round to confirm leadership.
     pub round: u64,
     /// With CheckQuorum: the servers that have responded since the last heartbeat.
     pub heard: ProcessSet,
     /// With CheckQuorum: the number of heartbeats in a row without responses from a quorum.
     pub unanswered: u16,
-    /// The transfer of leadership that is under way.
+    /// The leadership transfer in progress, if any.
     pub transfer: Option<Transfer>,
 }
 

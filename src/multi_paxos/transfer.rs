@@ -1,16 +1,16 @@
 //! Leadership transfer (thesis §3.10): a leader makes another server begin phase 1 at once.
 //!
-//! The leader refuses proposals until the target has its whole log, so that phase 1 fetches
-//! nothing. It resends `TimeoutNow` at each acknowledgement of the target, and gives up after an
-//! election timeout.
+//! The leader refuses proposals during a transfer. It waits until the target has its whole log, so
+//! that the target has nothing to fetch in phase 1. From then on, it answers each acknowledgement
+//! from the target with `TimeoutNow`. It gives up after an election timeout.
 
 use super::{Ballot, Message, Role, Rules, ServerStep};
 use crate::protocol::ProcessId;
 use crate::replicated_log::{Refusal, Request, StateMachine, Transfer};
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// The application requests a transfer: to the server `to`, or to the first that has the whole
-    /// log.
+    /// Starts a leadership transfer. `to` is the target, or `None` for the first follower to catch
+    /// up.
     pub(super) fn on_transfer(&mut self, to: Option<ProcessId>) {
         let (request, transfer) = (Request::Transfer(to), Transfer::new(to));
         let has_target = self.peers().any(|peer| transfer.allows(peer));
@@ -28,7 +28,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// A server has acknowledged slots. If it is the target and has the whole log, it takes over.
+    /// Sends `TimeoutNow` to `server` if it is an allowed target and has acknowledged the whole
+    /// log.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
         let (ballot, last) = (self.state.promised, self.state.log.last());
         if let Role::Leader(leader) = &mut self.state.role
@@ -52,7 +53,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// The leader of `ballot` transfers leadership to this server, which needs no pre-votes.
+    /// Handles a leadership transfer to this server: begins phase 1 at once, skipping Pre-Vote.
     pub(super) fn on_timeout_now(&mut self, ballot: Ballot) {
         if (self.protocol.rules).takes_over(self.state.promised, ballot) {
             self.become_follower(None);

@@ -11,7 +11,7 @@ use crate::protocol::{Data, Input, Permute, ProcessId, Step};
 pub struct Acceptor<V> {
     /// The highest ballot that the acceptor has promised: it accepts nothing in a lower one.
     pub promised: Option<Ballot>,
-    /// The value that the acceptor has accepted last.
+    /// The acceptor's latest vote, if it has voted.
     pub accepted: Option<Vote<V>>,
 }
 
@@ -39,7 +39,7 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
         }
     }
 
-    /// Phase 1b: promises to accept nothing in a lower ballot, and reports what it has accepted.
+    /// Phase 1b: promises to accept nothing in a lower ballot, and reports the latest vote.
     fn on_prepare(&mut self, from: ProcessId, ballot: Ballot) {
         let rules = &self.protocol.rules;
         let promised = self.state.promised;
@@ -52,7 +52,8 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
             self.persist(Record::Promised { ballot: raised });
         }
         if raised != ballot {
-            // The ballot is too far ahead to reach in one step. A genuine proposer will resend it.
+            // `ballot` is too far ahead: one message raises the promise by at most `RAISE_MAX`.
+            // Do not respond yet. A genuine proposer will resend its request.
             return;
         }
         let accepted = self.state.accepted.clone();
@@ -60,7 +61,7 @@ impl<V: Data, R: Rules> AcceptorStep<'_, V, R> {
         self.send(from, Message::Promise { ballot, accepted });
     }
 
-    /// Phase 2b: accepts, and informs the learners.
+    /// Phase 2b: accepts the value and informs the learners, unless a higher ballot was promised.
     fn on_accept(&mut self, from: ProcessId, ballot: Ballot, value: V) {
         let rules = &self.protocol.rules;
         let Acceptor { promised, accepted } = &mut *self.state;

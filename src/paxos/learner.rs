@@ -1,4 +1,4 @@
-//! A learner: it counts acceptances (Lamport 2001, §2.3).
+//! The learner. It counts the acceptors' votes to find the chosen value (Lamport 2001, §2.3).
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -11,7 +11,7 @@ use crate::protocol::{Data, Input, Permute, ProcessId, ProcessSet, Protocol, Ste
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum Learner<V> {
     /// The latest vote of each acceptor. Earlier votes are discarded to bound memory. This is safe,
-    /// because all higher ballots propose a value that is already chosen.
+    /// because once a value is chosen, every higher ballot proposes the same value.
     Counting(BTreeMap<ProcessId, Vote<V>>),
     /// The chosen value.
     Learned(V),
@@ -65,7 +65,7 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
         }
     }
 
-    /// An acceptor has accepted. A value is chosen once a quorum has accepted it in one ballot.
+    /// Counts an acceptor's vote. A value is chosen once a quorum has accepted it in one ballot.
     fn on_accepted(&mut self, acceptor: ProcessId, vote: Vote<V>) {
         if !self.protocol.is_acceptor(acceptor) {
             return;
@@ -73,7 +73,8 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
         let votes = match &mut *self.state {
             Learner::Counting(votes) => votes,
             Learner::Learned(value) => {
-                // The proposer may still be sending Accept because it has missed the decision.
+                // Repeat the decision, because the proposer may have missed it and still be
+                // retrying.
                 let (proposer, value) = (vote.0.proposer, value.clone());
                 if self.protocol.is_proposer(proposer) {
                     self.send(proposer, Message::Decision { value });
@@ -96,7 +97,7 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
         }
     }
 
-    /// A process that knows the chosen value reports it.
+    /// Learns the chosen value from a proposer or another learner.
     fn on_decision(&mut self, from: ProcessId, value: V) {
         let may_know = self.protocol.is_proposer(from) || self.protocol.is_learner(from);
         if matches!(&*self.state, Learner::Counting(_)) && may_know {
@@ -113,7 +114,7 @@ impl<V: Data, R: Rules> LearnerStep<'_, V, R> {
         }
     }
 
-    /// The value is chosen: proposers may stop.
+    /// Records and outputs the chosen value, and sends it to the proposers so that they can stop.
     fn learn(&mut self, value: V) {
         self.emit(Output::Chosen(value.clone()));
         let decision = Message::Decision {

@@ -36,7 +36,7 @@
 //! # Roles
 //!
 //! Proposers, acceptors and learners are separate processes. A node that combines roles hosts
-//! several processes on one disk. Each instance of the protocol decides one decree.
+//! several processes on one disk. Each instance of the protocol chooses one value (a *decree*).
 //!
 //! Read [`Rules`] and [`Quorums`] first. The handlers are in `proposer`, `acceptor` and `learner`.
 
@@ -69,14 +69,15 @@ pub use rules::{Published, Rules};
 /// it.
 #[derive(Clone, Copy, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub struct Ballot {
-    /// Grows with each attempt, from 1.
+    /// The round number, which starts at 1 and increases with each attempt.
     pub round: u64,
-    /// The owner.
+    /// The proposer that owns the ballot.
     pub proposer: ProcessId,
 }
 
 impl Ballot {
-    /// Caps this ballot's round at [`RAISE_MAX`] above the round of `reached`.
+    /// Returns this ballot with its round capped at [`RAISE_MAX`] above that of `reached`, the
+    /// process's current ballot. This keeps a forged message from exhausting the round numbers.
     fn within_reach(self, reached: Option<Ballot>) -> Self {
         let highest = reached.map_or(0, |reached| reached.round) + RAISE_MAX;
         Self {
@@ -97,35 +98,35 @@ pub enum Message<V> {
         /// The ballot to promise.
         ballot: Ballot,
     },
-    /// An acceptor promises (1b).
+    /// An acceptor grants a promise, and reports its latest vote (1b).
     Promise {
         /// The acceptor will accept nothing below this ballot.
         ballot: Ballot,
         /// The last vote of the acceptor, if it has voted.
         accepted: Option<Vote<V>>,
     },
-    /// A proposer asks an acceptor to accept (2a).
+    /// A proposer asks an acceptor to accept a value (2a).
     Accept {
         /// The ballot of the proposal.
         ballot: Ballot,
         /// The proposed value.
         value: V,
     },
-    /// An acceptor has accepted (2b).
+    /// An acceptor informs a learner that it has accepted a value (2b).
     Accepted {
         /// The ballot of the vote.
         ballot: Ballot,
         /// The accepted value.
         value: V,
     },
-    /// An acceptor has promised a higher ballot.
+    /// An acceptor rejects a Prepare or an Accept, because it has promised a higher ballot.
     Rejected {
         /// The rejected ballot.
         ballot: Ballot,
         /// The higher ballot that the acceptor has promised.
         promised: Ballot,
     },
-    /// The value that was chosen.
+    /// A learner or a proposer announces the chosen value.
     Decision {
         /// The chosen value.
         value: V,
@@ -135,7 +136,7 @@ pub enum Message<V> {
 }
 
 impl<V> Message<V> {
-    /// Whether no round in the message exceeds [`NUMBER_MAX`].
+    /// Whether every ballot in the message has a round of at most [`NUMBER_MAX`].
     fn is_possible(&self) -> bool {
         let highest = match self {
             Message::Prepare { ballot }
@@ -199,7 +200,7 @@ pub enum Refusal {
     Role,
 }
 
-/// The state of a process, by its role.
+/// The state of a process, which depends on its role.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 pub enum State<V> {
     /// A proposer, which runs ballots.
@@ -213,7 +214,7 @@ pub enum State<V> {
 /// Single-decree Paxos: the number of processes in each role, the quorums and the rules. Nodes use
 /// the [`Published`] rules.
 ///
-/// Ids are in the order of roles: proposers, acceptors, learners.
+/// Process ids are assigned to the proposers first, then the acceptors, and then the learners.
 #[derive(Clone, Debug)]
 pub struct Paxos<V, R = Published> {
     proposers: u16,
@@ -224,7 +225,7 @@ pub struct Paxos<V, R = Published> {
 }
 
 impl<V: Data> Paxos<V> {
-    /// Creates the published protocol. `quorums` determines the number of acceptors.
+    /// Creates the protocol with the published rules. `quorums` determines the number of acceptors.
     ///
     /// # Errors
     ///

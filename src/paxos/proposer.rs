@@ -11,9 +11,9 @@ use crate::protocol::{Data, Input, Permute, ProcessId, ProcessSet, Step};
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[derive_where(Default)]
 pub struct Proposer<V> {
-    /// The proposer's latest ballot, and the value that the application proposes. On disk.
+    /// The proposer's latest ballot, and the value that the application proposed. Stored on disk.
     pub campaign: Option<Vote<V>>,
-    /// The proposer's progress in that ballot.
+    /// The proposer's progress in its latest ballot.
     pub progress: Progress<V>,
 }
 
@@ -21,19 +21,19 @@ pub struct Proposer<V> {
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[derive_where(Default)]
 pub enum Progress<V> {
-    /// The application has proposed nothing.
+    /// The application has not proposed a value yet.
     #[derive_where(default)]
     Idle,
     /// Phase 1: the proposer collects promises.
     Preparing {
         /// The acceptors that have promised.
         promises: ProcessSet,
-        /// The vote of the highest ballot that promises have reported.
+        /// The highest-ballot vote that the promises have reported so far.
         adopted: Option<Vote<V>>,
     },
-    /// Phase 2: acceptors are asked to accept a value.
+    /// Phase 2: the proposer has asked the acceptors to accept a value.
     Accepting {
-        /// The value.
+        /// The value of the adopted vote, or the proposer's own value if it adopted none.
         value: V,
     },
     /// The proposer was rejected, or has restarted. It waits before it campaigns again.
@@ -42,9 +42,9 @@ pub enum Progress<V> {
         /// proposer's own last ballot after a restart.
         heard: Ballot,
     },
-    /// A value is chosen.
+    /// The proposer has learned the chosen value.
     Decided {
-        /// The value.
+        /// The chosen value.
         value: V,
     },
 }
@@ -72,7 +72,8 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
             Input::Start(durable) => {
                 self.state.campaign = durable.campaign;
                 if let Some(ballot) = self.state.ballot() {
-                    // The crash lost this ballot's responses, so the proposer needs a new ballot.
+                    // The responses to this ballot were lost in the crash, so retry with a new
+                    // ballot.
                     self.state.progress = Progress::Waiting { heard: ballot };
                 }
             }
@@ -117,8 +118,8 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// Phase 1a: requests promises in a new ballot, above `heard`. The ballot is durable before
-    /// Prepare is sent, so that the proposer uses a higher one after a restart.
+    /// Phase 1a: requests promises for a new ballot, which exceeds the ballot `heard`, if given.
+    /// The new ballot is durable before Prepare is sent, so that it is not reused after a restart.
     fn campaign(&mut self, proposal: V, heard: Option<Ballot>) {
         let rules = &self.protocol.rules;
         let ballot = rules.ballot(self.state.ballot(), heard, self.me);
@@ -203,7 +204,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// A learner reports the chosen value.
+    /// Records and outputs the chosen value that a learner has announced.
     fn on_decision(&mut self, from: ProcessId, value: V) {
         let is_known = matches!(self.state.progress, Progress::Decided { .. });
         if !is_known && self.protocol.is_learner(from) {

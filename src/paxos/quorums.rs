@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::protocol::{ProcessId, ProcessSet};
 
-/// A phase of a ballot. Each may have quorums of its own.
+/// One of the two phases of a ballot. The phases may use different quorums.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Phase {
     /// Prepare and Promise.
@@ -22,8 +22,8 @@ pub enum Phase {
 /// The quorums of a set of acceptors. The constructors check that every phase 1 quorum intersects
 /// every phase 2 quorum.
 ///
-/// Acceptors have consecutive ids, initially from 0. [`Paxos`](super::Paxos) renumbers them to
-/// follow its proposers.
+/// Acceptors have consecutive ids, starting at 0. [`Paxos`](super::Paxos) shifts these ids so that
+/// they come after the proposers' ids.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Quorums {
     first: ProcessId,
@@ -54,7 +54,7 @@ pub enum ConfigurationError {
     /// The number of proposers is zero.
     #[error("Paxos needs at least 1 proposer")]
     NoProposers,
-    /// Acceptor ids follow the proposers' ids, and must be below [`ProcessSet::PROCESSES_MAX`].
+    /// The proposers and acceptors together exceed [`ProcessSet::PROCESSES_MAX`].
     #[error(
         "too many proposers ({proposers}) for this number of acceptors: use at most {proposers_max}"
     )]
@@ -64,7 +64,7 @@ pub enum ConfigurationError {
         /// The maximum number of proposers for this number of acceptors.
         proposers_max: usize,
     },
-    /// Ids of processes are 16 bits.
+    /// The number of processes does not fit in a 16-bit process id.
     #[error("too many processes ({processes}): use at most 65,535")]
     TooManyProcesses {
         /// The requested number of processes.
@@ -88,7 +88,7 @@ pub enum ConfigurationError {
         /// The phase that has no quorum.
         phase: Phase,
     },
-    /// A grid whose rows are not full.
+    /// The acceptors cannot be arranged in full rows with this number of columns.
     #[error(
         "{acceptors} acceptors do not fill a grid of {columns} columns: use a number of columns \
          that divides the number of acceptors"
@@ -99,7 +99,7 @@ pub enum ConfigurationError {
         /// The number of columns.
         columns: usize,
     },
-    /// Two quorums without a common acceptor: two values could be chosen.
+    /// A phase 1 quorum and a phase 2 quorum do not intersect, so two values could be chosen.
     #[error(
         "the phase 1 quorum {one:?} and the phase 2 quorum {two:?} do not intersect, so two values \
          could be chosen: use larger quorums in either phase"
@@ -117,7 +117,7 @@ impl Quorums {
     /// subsets.
     pub const ACCEPTORS_MAX: usize = 16;
 
-    /// Majorities, in both phases.
+    /// Majority quorums for both phases.
     ///
     /// # Errors
     ///
@@ -127,7 +127,7 @@ impl Quorums {
         Self::counts(acceptors, majority, majority)
     }
 
-    /// Quorums of any `one` acceptors in phase 1, and any `two` acceptors in phase 2.
+    /// Quorums defined by size. `one` is the size for phase 1, and `two` the size for phase 2.
     ///
     /// # Errors
     ///
@@ -137,8 +137,8 @@ impl Quorums {
         Self::checked(acceptors, Kind::Counts { one, two })
     }
 
-    /// Weighted quorums. The acceptors' weights must sum to at least `one` in phase 1, and to at
-    /// least `two` in phase 2.
+    /// Weighted quorums. A set of acceptors is a quorum if its total weight reaches a threshold.
+    /// `one` is the threshold for phase 1, and `two` the threshold for phase 2.
     ///
     /// # Errors
     ///
@@ -179,8 +179,9 @@ impl Quorums {
                 return Err(ConfigurationError::NoQuorum { phase });
             }
         }
-        // Every superset of a quorum is a quorum, so it suffices to test each set against its
-        // complement.
+        // Look for a phase 1 quorum whose complement is a phase 2 quorum. If any two quorums of
+        // different phases are disjoint, such a pair exists, because supersets of quorums are
+        // quorums.
         for set in 0..1_u32 << acceptors {
             let is_in_set = |acceptor: &ProcessId| set >> acceptor.0 & 1 == 1;
             let one: ProcessSet = all().filter(is_in_set).collect();
@@ -208,7 +209,7 @@ impl Quorums {
         place.is_some_and(|place| usize::from(place) < self.acceptors)
     }
 
-    /// Whether these acceptors are a quorum of this phase.
+    /// Whether the acceptors in `set` form a quorum for `phase`.
     pub fn is_quorum(&self, phase: Phase, set: ProcessSet) -> bool {
         match &self.kind {
             Kind::Counts { one, two } => set.len() >= *by_phase(phase, one, two),
@@ -216,7 +217,7 @@ impl Quorums {
                 let place = |acceptor: ProcessId| acceptor.0.checked_sub(self.first.0);
                 let places = set.iter().filter_map(place);
                 let sum = places.filter_map(|place| weights.get(usize::from(place)));
-                // The sum may overflow `u64`.
+                // Sum in `u128`, because the total weight may overflow `u64`.
                 let sum: u128 = sum.map(|&weight| u128::from(weight)).sum();
                 sum >= u128::from(*by_phase(phase, one, two))
             }

@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 use super::{Ballot, Vote};
 use crate::protocol::{Data, DiskState, Permute};
 
-/// A record on a process's disk. All records are forced.
+/// A record on a process's disk. Each is durable before the process sends any further message.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Record<V> {
     /// Written by a proposer before it sends Prepare, so that it never reuses the ballot.
     Campaign {
         /// The ballot.
         ballot: Ballot,
-        /// The value that the application proposed. After a restart the proposer goes on with it.
+        /// The value that the application proposed. The proposer retries with it after a restart.
         proposal: V,
     },
     /// Written by an acceptor before it sends Promise.

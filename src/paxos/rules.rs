@@ -10,8 +10,9 @@ use auto_impl::auto_impl;
 /// The rules of Paxos, as pure functions. Section numbers refer to Lamport's *Paxos Made Simple*.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The lowest ballot that `proposer` owns above both `last`, its previous ballot, and `heard`.
-    /// Proposers choose from disjoint sets of ballots, and never reuse one (§2.5).
+    /// The lowest ballot owned by `proposer` that exceeds both its previous ballot (`last`) and the
+    /// ballot reported in a rejection (`heard`). Proposers choose from disjoint sets of ballots,
+    /// and never reuse one (§2.5).
     fn ballot(&self, last: Option<Ballot>, heard: Option<Ballot>, proposer: ProcessId) -> Ballot {
         let Some(above) = last.max(heard) else {
             return Ballot { round: 1, proposer };
@@ -34,8 +35,8 @@ pub trait Rules: Send + Sync {
         promised <= Some(ballot)
     }
 
-    /// An acceptor's promise after it handles `ballot` in either phase. Accepting a proposal
-    /// implies promising its ballot (P1a).
+    /// The ballot that an acceptor has promised after handling `ballot`, where `before` is its
+    /// previous promise. Accepting a proposal implies promising its ballot (P1a).
     fn promised(&self, phase: Phase, before: Option<Ballot>, ballot: Ballot) -> Option<Ballot> {
         let _ = phase;
         before.max(Some(ballot))
@@ -47,8 +48,8 @@ pub trait Rules: Send + Sync {
         true
     }
 
-    /// A proposer counts only promises for its current ballot (§2.2, phase 2a). An earlier promise
-    /// does not report the votes that were cast since.
+    /// A proposer counts only promises for its current ballot (§2.2, phase 2a). A promise for an
+    /// earlier ballot would omit any votes that the acceptor has cast in the meantime.
     fn counts_promise(&self, current: Option<Ballot>, promised: Ballot) -> bool {
         current == Some(promised)
     }
@@ -66,7 +67,7 @@ pub trait Rules: Send + Sync {
         held < Some(offered)
     }
 
-    /// Whether these acceptors suffice in this phase (§2.2; Howard, Malkhi, Spiegelman 2016).
+    /// Whether `acceptors` form a quorum for `phase` (§2.2; Howard, Malkhi, Spiegelman 2016).
     fn is_quorum(&self, quorums: &Quorums, phase: Phase, acceptors: ProcessSet) -> bool {
         quorums.is_quorum(phase, acceptors)
     }
