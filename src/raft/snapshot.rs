@@ -32,9 +32,9 @@
 //!                               before()
 //! ```
 //!
-//! The tail is at most as large as the latest snapshot, so a follower that is down costs the leader
-//! a bounded amount of memory. A longer tail would be needed only if clients wrote faster than the
-//! follower can receive, in which case it could not catch up anyway. The tail is not kept on disk.
+//! The leader keeps the tail only in memory. The tail is at most as large as the latest snapshot,
+//! so a follower that is down costs a bounded amount of memory. A longer tail would be needed only
+//! if clients write faster than the follower can receive. Such a follower cannot catch up anyway.
 
 use alloc::sync::Arc;
 
@@ -149,8 +149,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send(to, probe);
     }
 
-    /// Handles a follower's rejection. If it answers a probe for a stalled snapshot transfer, the
-    /// leader probes again or resends a chunk.
+    /// Handles a rejection from a follower that is receiving a snapshot.
+    /// `SentSnapshot::on_rejected` decides what to resend.
     pub(super) fn on_probed(&mut self, from: ProcessId, rejected: Index) {
         if let Sending::Snapshot(sent) = &mut self.state.role.progress[from].sending {
             match sent.on_rejected(rejected) {

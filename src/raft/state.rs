@@ -23,7 +23,7 @@ pub struct State<M: StateMachine> {
     pub log: Log<M::Command>,
     /// The latest snapshot. On disk.
     pub snapshot: Option<Arc<Snapshot<M>>>,
-    /// The commit index: entries up to it are known to be committed, and are applied.
+    /// The commit index. All entries up to this index are known to be committed, and are applied.
     pub commit: Index,
     /// The result of applying the committed entries.
     pub applied: Applied<M>,
@@ -46,8 +46,7 @@ impl<M: StateMachine> State<M> {
         }
     }
 
-    /// The leader of the current term, if known. `me` is this server's id, which is returned if it
-    /// is the leader itself.
+    /// The leader of the current term, if known. `me` must be this server's id.
     pub fn leader(&self, me: ProcessId) -> Option<ProcessId> {
         match &self.role {
             Role::Follower(follower) => follower.leader,

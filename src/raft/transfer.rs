@@ -4,7 +4,7 @@
 //! ```text
 //! client       leader                            the target
 //! Transfer  →  refuses proposals, heartbeats  →  takes the entries that it lacks; Appended
-//!              it has the whole log           ←
+//!              the target has the whole log   ←
 //!              TimeoutNow                     →  campaigns at once: RequestVoteInTransfer
 //! ```
 //!
@@ -33,7 +33,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_heartbeats();
     }
 
-    /// Called when a server acknowledges entries. Sends it `TimeoutNow` if it is the transfer's
+    /// Called when `server` acknowledges entries. Sends `TimeoutNow` if `server` is the transfer's
     /// target and now has the whole log.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
         let Some(transfer) = self.state.role.transfer else {

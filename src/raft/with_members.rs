@@ -11,11 +11,15 @@ use crate::protocol::Data;
 /// data about the members, use another [`MemberState`] as `S`, such as
 /// [`Changes`](crate::roster::Changes).
 ///
-/// To change the members, propose the result of [`Membership::change_to`] to the leader, in a
-/// request of its own and without a session. [`State::members`](super::State::members) shows the
-/// progress. The leader refuses with [`Refusal::Full`](super::Refusal::Full) if the proposal was
-/// not derived from its latest membership, or if that membership is not committed yet. This
-/// prevents a delayed proposal from undoing a later one.
+/// To change the members, propose the result of [`Membership::change_to`] to the leader. The
+/// proposal must be alone in its request, and must have no session.
+/// [`State::members`](super::State::members) shows the progress.
+///
+/// A delayed proposal must not undo a later one. The leader therefore refuses a proposal with
+/// [`Refusal::Full`](super::Refusal::Full) if either of these holds:
+///
+/// - The proposal was not derived from the leader's latest membership.
+/// - The leader's latest membership is not committed yet.
 ///
 /// ```
 /// use quorate::cluster::Cluster;
@@ -78,9 +82,11 @@ impl MemberState for Option<Membership> {
     }
 }
 
-/// Defines command, reply and chunk types that can carry data for either the state machine `M` or a
-/// [`MemberState`]. An encoding only converts values, and contains no protocol logic. `Result` does
-/// not signal failure here: `Ok` holds a value for `M`, and `Err` holds one for the member state.
+/// Lets the state machine `M` and a [`MemberState`] share the same command, reply and chunk types.
+/// An encoding only converts values, and contains no protocol logic.
+///
+/// `Result` does not signal failure here: `Ok` holds a value for `M`, and `Err` holds a value for
+/// the member state.
 pub trait Encoding<M: StateMachine>: MemberState {
     /// Either a command for `M` or an update to the member state.
     type Command: Data;
@@ -92,7 +98,7 @@ pub trait Encoding<M: StateMachine>: MemberState {
     /// Whether the member state is the last chunk of a snapshot. Otherwise it is the first.
     const ENDS_SNAPSHOT: bool;
 
-    /// Unwraps a command into either a command for `M` or an update.
+    /// Returns `Ok` with a command for `M`, or `Err` with an update to the member state.
     fn decode_command(command: &Self::Command) -> Result<&M::Command, Self::Update>;
 
     /// Wraps an update in a command.
@@ -101,7 +107,7 @@ pub trait Encoding<M: StateMachine>: MemberState {
     /// Wraps a reply from `M`, or creates the acknowledgement of an update.
     fn encode_reply(reply: Result<M::Reply, &Self::Update>) -> Self::Reply;
 
-    /// Unwraps a chunk into either a chunk from `M` or the member state.
+    /// Returns `Ok` with a chunk from `M`, or `Err` with the member state.
     fn decode_chunk(chunk: &Self::Chunk) -> Result<&M::Chunk, Self>;
 
     /// Wraps one of `M`'s snapshot chunks.

@@ -153,8 +153,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
                             let from = process;
                             inputs.push_back((to, Input::Receive { from, message }));
                         }
-                        // Drop a learner's messages to remote proposers and acceptors. They learn
-                        // the decision from the learner on their own node.
+                        // Drop a learner's messages to remote proposers and acceptors. Those roles
+                        // learn the decision from their own node's learner.
                         (_, Role::Proposer | Role::Acceptor) if role == Role::Learner => {}
                         (node, to) => {
                             let from = role;
@@ -230,8 +230,8 @@ impl<K: Data, V: Data, R: Rules> DecreeStep<'_, K, V, R> {
         }
     }
 
-    /// Handles a read timeout by polling again. If any vote is known, also proposes the value of
-    /// the highest-ballot vote, because its original proposer may have failed.
+    /// Handles a read timeout by polling again. If the node knows of any votes, it also proposes
+    /// the value with the highest ballot, because that value's proposer may have failed.
     pub(super) fn read_again(&mut self) {
         let InDecree { key, decree, .. } = &self.state;
         let mut known = decree.accepted();

@@ -27,12 +27,12 @@
 //! Value(none)   ←
 //! ```
 //!
-//! A node that knows the chosen value returns it. Otherwise the node polls the acceptors. If a
-//! phase 1 quorum has accepted nothing, the read returns `None`. No value can have been chosen when
-//! the read began, because that quorum intersects every phase 2 quorum.
+//! A node that knows the chosen value answers a read at once. Otherwise the node polls the
+//! acceptors. If a phase 1 quorum has accepted nothing, the read returns `None`. This is safe
+//! because that quorum intersects every phase 2 quorum, so no value was chosen before the read.
 //!
-//! If an acceptor has accepted a value but no node reports a decision in time, the proposer may
-//! have failed. In that case, the node that serves the read proposes the value itself.
+//! The poll may instead find an accepted value. If no node reports a decision in time, the proposer
+//! may have failed, so the polling node proposes that value again.
 //!
 //! # The chosen value
 //!
@@ -67,8 +67,8 @@ pub use messages::{Message, Timer};
 pub use records::{Durable, Kept, Record};
 
 /// Write-once registers with keys `K` and values `V`. Both writes and reads return the chosen
-/// value, which never changes. A read returns `None` only if the register had no value at some
-/// point during the read.
+/// value, which never changes. A read returns `None` only if no value was chosen before the read
+/// began.
 ///
 /// Tickets (request ids) need not increase, but must be unique at each node, even across crashes.
 #[derive_where(Clone, Debug; V, R)]
@@ -173,7 +173,7 @@ impl<K: Data, V: Data, R: Rules> Protocol for Registers<K, V, R> {
         match timer {
             Timer::Decree { key, role, timer } => match state.get(key) {
                 Some(Register::Open(decree)) => self.paxos.timer_kind(decree.role(*role), timer),
-                // The kind is irrelevant, because discarding a decree cancels its timers.
+                // The decree is not open, so none of its timers is running. Any kind will do.
                 Some(Register::Chosen(_)) | None => TimerKind::Plain,
             },
             Timer::Read(_) => TimerKind::Plain,

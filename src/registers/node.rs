@@ -178,7 +178,8 @@ impl<K: Data, V: Data, R: Rules> NodeStep<'_, K, V, R> {
     }
 }
 
-/// Whether this message expects a response. If so, a node that knows the decision sends it back.
+/// Whether this message expects a response. A node that knows the decision answers such a message
+/// with the decision.
 fn is_request<V>(to: Role, message: &paxos::Message<V>) -> bool {
     use paxos::Message::{Accept, Inquire, Prepare};
     match to {

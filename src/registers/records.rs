@@ -80,8 +80,8 @@ impl<K: Data, V: Data> DiskState for Durable<K, V> {
         all
     }
 
-    /// Always false, because even `Chosen` supersedes only one register's records, not the whole
-    /// log.
+    /// No record makes most of the log obsolete. Even `Chosen` supersedes only one register's
+    /// records.
     fn sums_up(_: &Record<K, V>) -> bool {
         false
     }

@@ -248,7 +248,8 @@ impl<'de, C: Data> Deserialize<'de> for Batch<C> {
     }
 }
 
-/// The encoded length is untrusted, so this decodes into a `Vec`, whose preallocation serde caps.
+/// Decodes into a `Vec`, because the encoded length is untrusted and serde limits how much memory a
+/// `Vec` preallocates.
 impl<'de, C: Data> Deserialize<'de> for Entries<C> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let batches: Vec<Batch<C>> = Deserialize::deserialize(deserializer)?;

@@ -8,21 +8,24 @@ use super::{PendingReads, Refusal, StateMachine};
 /// the replicated state, `sessions_max`, is recorded in the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Limits {
-    /// The maximum size of the entries in one message, in bytes. A single entry may exceed it. It
-    /// does not apply to snapshot chunks, whose size the state machine chooses.
+    /// The maximum size of the entries in one message, in bytes. A larger entry is sent alone. The
+    /// limit does not apply to snapshot chunks, whose size the state machine chooses.
     pub message_bytes_max: usize,
-    /// The maximum number of unacknowledged messages with entries or snapshot chunks, per follower.
+    /// The maximum number of unacknowledged messages per follower. Only messages that carry entries
+    /// or snapshot chunks count.
     pub in_flight_messages_max: usize,
-    /// The size of unacknowledged entries or chunks, in bytes, at which a leader pauses sending to
-    /// a follower.
+    /// A leader pauses sending to a follower once this many bytes of entries or snapshot chunks are
+    /// unacknowledged.
     pub in_flight_bytes_max: usize,
     /// The maximum size, in bytes, of the compacted entries that a leader retains for lagging
     /// followers. The leader never retains more than the size of its snapshot. With a limit of 0,
     /// each new snapshot restarts any snapshot transfer in progress.
     pub tail_bytes_max: usize,
-    /// A server persists its commit index whenever this many more entries have been committed.
-    /// After a restart, it applies the entries up to the persisted index immediately. It applies
-    /// the rest when it hears from a leader, and is unresponsive while it does so.
+    /// A server persists its commit index whenever the index has advanced by this many entries.
+    ///
+    /// A restarted server immediately applies its log up to the persisted index. The remaining
+    /// entries wait until the server hears from a leader. The server is unresponsive while it
+    /// applies that backlog.
     pub unmarked_max: u64,
     /// The maximum number of uncommitted entries. A leader refuses proposals that would exceed it.
     pub uncommitted_max: u64,

@@ -76,8 +76,8 @@ impl Membership {
 
     /// Returns the membership to propose in order to change the set of voters to `next`.
     ///
-    /// While learners are still catching up, passing the current voters cancels the change in
-    /// progress. If `next` is already the target, the membership is returned unchanged.
+    /// To cancel a change in the `CatchingUp` stage, pass the current voters. If `next` equals
+    /// `self.next`, the membership is returned unchanged.
     ///
     /// # Errors
     ///

@@ -67,7 +67,7 @@ pub type Ticket = u64;
 pub enum Timer {
     /// The randomised election timeout, after which a follower or candidate starts an election.
     Election,
-    /// A leader's heartbeat interval. A follower may use this timer for the minimum election
-    /// timeout.
+    /// At a leader, the heartbeat interval. A follower sends no heartbeats, so it may reuse this
+    /// timer to measure the minimum election timeout.
     Heartbeat,
 }

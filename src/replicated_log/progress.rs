@@ -83,8 +83,8 @@ impl<M: StateMachine> Progress<M> {
         is_stale || rejected <= self.matched
     }
 
-    /// Records that the follower's log matches the leader's up to `index`. The closure `frees`
-    /// receives an in-flight message's last index, and returns whether it is now acknowledged.
+    /// Records that the follower's log matches the leader's up to `index`. `frees(last)` returns
+    /// whether the in-flight message that ends at index `last` is now acknowledged.
     #[inline]
     pub(crate) fn matches_up_to(&mut self, index: Index, frees: impl Fn(Index) -> bool) {
         self.matched = self.matched.max(index);
@@ -105,8 +105,8 @@ impl<M: StateMachine> Progress<M> {
     }
 }
 
-/// Returns the highest value, such as a log index, that a quorum of `servers` has reached, or
-/// `None` unless it exceeds the threshold `above`. The closure `reached` gives each server's value.
+/// Returns the highest value, such as a log index, that a quorum of `servers` has reached. Returns
+/// `None` if that value is at most `above`. The closure `reached` gives each server's value.
 #[inline]
 pub(crate) fn reached_by_quorum(
     servers: ProcessSet,
@@ -129,13 +129,15 @@ pub(crate) fn reached_by_quorum(
     (highest > above).then_some(highest)
 }
 
-/// Decides which of the entries covered by `snapshot` a leader retains for lagging followers, and
-/// returns the index just before the first of them. The closure `bytes_after` returns the size of
-/// the covered entries after a given index, or `None` if the log no longer has them.
+/// Chooses the *tail*: the compacted entries that a leader retains for lagging followers. Returns
+/// the index just before the tail. The tail is never larger than `snapshot`, because sending the
+/// snapshot would then be cheaper.
 ///
-/// The retained entries never exceed the snapshot's size, beyond which it is cheaper to send the
-/// snapshot. If a follower is receiving an earlier snapshot, and the entries that follow that one
-/// are not retained, its transfer restarts with the new snapshot.
+/// A follower may still be receiving an earlier snapshot. Its transfer restarts with the new
+/// snapshot, unless the tail holds all entries between the two snapshots.
+///
+/// `bytes_after(index)` returns the size of the entries from `index + 1` to the end of `snapshot`,
+/// or `None` if the log no longer has those entries.
 pub(crate) fn keep_tail<M: StateMachine>(
     snapshot: &Arc<Snapshot<M>>,
     limits: &Limits,

@@ -20,8 +20,8 @@ pub enum Request<M: StateMachine> {
     /// Any server: take a snapshot of the applied state, and hold it until [`Request::Compact`].
     /// Meanwhile, the application may write a large snapshot to disk in the background.
     TakeSnapshot,
-    /// Any server: discard the log entries that the held snapshot covers. If the server holds no
-    /// snapshot, it takes one first.
+    /// Any server: discard the log entries covered by the snapshot from `TakeSnapshot`. If there is
+    /// no such snapshot, the server takes one first.
     Compact,
     /// Leader only: transfer leadership to the given server (thesis §3.10). With `None`, the target
     /// is the first voter that acknowledges the whole log.
@@ -35,7 +35,7 @@ pub enum Request<M: StateMachine> {
 pub enum Output<M: StateMachine> {
     /// The server has become leader.
     Leads {
-        /// The term in which it was elected.
+        /// The term in which the server was elected.
         term: Term,
     },
     /// A range of entries, all from the same term, has been committed and applied.
@@ -89,8 +89,8 @@ pub enum Output<M: StateMachine> {
         /// The reason.
         why: Refusal,
     },
-    /// The leader has sent a snapshot that the state machine cannot restore. The server requests it
-    /// again.
+    /// The leader has sent a snapshot that the state machine cannot restore. This server requests
+    /// the snapshot again.
     Malformed {
         /// The position of the last entry that the snapshot covers.
         last: Position,
@@ -107,7 +107,7 @@ pub enum Refusal {
     },
     /// Too many requests are pending: retry later.
     Full,
-    /// The request is too large ever to be accepted: split it into smaller ones.
+    /// The request is too large, so retrying cannot help: split it into smaller requests.
     TooMuch {
         /// The maximum number of proposals or queries in one request.
         max: u64,

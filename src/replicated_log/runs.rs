@@ -55,7 +55,8 @@ impl<C> Runs<C> {
         self.place(index).map(|place| self.batches[place].1.term())
     }
 
-    /// Walks back from `index` while the term stays the same, and returns the earliest such index.
+    /// The first index of the run that contains `index`. A run is a sequence of consecutive entries
+    /// with the same term.
     pub fn first_of_run(&self, index: Index) -> Option<Index> {
         let mut place = self.place(index)?;
         let term = self.batches[place].1.term();
@@ -106,8 +107,8 @@ impl<C> Runs<C> {
         }
     }
 
-    /// Iterates over the entries in `from..=through`, one batch at a time. Each item holds the
-    /// index of its first entry, the term and the entries.
+    /// Iterates over the entries in `from..=through`, one batch at a time. Each item is
+    /// `(first_index, term, entries)`.
     pub fn range(
         &self,
         from: Index,

@@ -5,16 +5,20 @@
 //! has at most one outstanding per session. It may retry that command at any server until it gets a
 //! reply. Concurrent commands need separate sessions.
 //!
-//! All servers must make the same decisions about duplicates and evictions, so they make them while
-//! applying the log. For the same reason, sessions are part of the snapshot, and an entry that
-//! opens a session carries the leader's limit on open sessions.
+//! All servers must agree on duplicates and evictions. Therefore:
+//!
+//! - Servers detect duplicates and evict sessions while they apply the log.
+//! - Snapshots include the sessions.
+//! - An entry that opens a session carries the leader's limit on open sessions.
 //!
 //! # Untrusted clients
 //!
 //! A session id is easy to guess, so each session belongs to a secret [`ClientId`], and rejects
-//! commands from other clients. If too many sessions are open, the least recently used are evicted.
-//! Eviction starts with clients that hold more than about an eighth of the allowed sessions. A
-//! client that opens many sessions under one id therefore evicts its own sessions first.
+//! commands from other clients.
+//!
+//! If too many sessions are open, the least recently used are evicted. However, a client that holds
+//! more than about an eighth of the allowed sessions loses its sessions first. This protects the
+//! other clients from one that opens many sessions under a single id.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -73,8 +77,8 @@ impl<C> Proposal<C> {
     }
 }
 
-/// The hard limit on open sessions. It caps the limit that an `OpenSession` entry carries. All
-/// servers must evict the same sessions, so changing this value breaks compatibility.
+/// The hard limit on open sessions, even if an `OpenSession` entry allows more. All servers must
+/// evict the same sessions, so changing this constant breaks compatibility.
 pub const SESSIONS_MAX: u64 = 1 << 20;
 
 /// Identifies a command by its client, its session and its sequence number.
@@ -155,9 +159,11 @@ impl<Reply: Clone> Sessions<Reply> {
         }
     }
 
-    /// Evicts `count` sessions. Each victim is the least recently used session of the client that
-    /// has the most sessions. Once no client has more than `share + 1`, the victim is the least
-    /// recently used session overall.
+    /// Evicts `count` sessions, in two phases:
+    ///
+    /// 1. While any client has more than `share + 1` sessions, the client with the most sessions
+    ///    loses its least recently used one.
+    /// 2. After that, the least recently used sessions are evicted, regardless of their owners.
     fn end(&mut self, count: usize, share: usize) {
         let open = self.open.iter();
         let by_client =

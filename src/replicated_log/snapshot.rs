@@ -61,11 +61,13 @@ impl<M: StateMachine> Snapshot<M> {
     }
 }
 
-/// Whether a follower can plausibly be the given number of entries behind a snapshot. The follower
-/// cannot verify a snapshot's index, so without a limit a forged snapshot could use up all indices.
+/// Whether a follower may accept a snapshot that is the given number of entries ahead of its log.
+/// The gap is limited, because a forged snapshot with a huge index could otherwise use up all
+/// indices.
 ///
-/// The limit grows with the term, because a follower that has accepted a forged index may become
-/// the next leader. The other servers must still be able to accept that leader's snapshots.
+/// The limit grows with the term. A follower may accept a forged index just within the limit,
+/// become leader in a later term, and append more entries. The other servers must still be able to
+/// accept that leader's snapshots.
 pub(crate) fn may_have_missed(entries: u64, term: Term) -> bool {
     const PER_TERM: u64 = 1 << 24;
     entries <= MISSED_MAX.saturating_add(term.saturating_mul(PER_TERM))
@@ -101,8 +103,8 @@ impl<M: StateMachine> Installing<M> {
     }
 }
 
-/// The progress of a snapshot transfer to one follower. The leader switches to a newer snapshot
-/// only if it has discarded the log entries that directly follow the snapshot being sent.
+/// The progress of a snapshot transfer to one follower. If the leader takes a newer snapshot, the
+/// transfer continues, provided that the leader retains the entries between the two snapshots.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct SentSnapshot<M: StateMachine> {
     /// The snapshot.
@@ -149,19 +151,25 @@ impl<M: StateMachine> SentSnapshot<M> {
             && limits.have_room(self.in_flight.iter().copied())
     }
 
-    /// If the follower has acknowledged no chunk since the last heartbeat, returns the log index to
-    /// send in a [probe]. The probe is queued behind the chunks in flight, so its response shows
-    /// whether they were lost or only slow.
+    /// Returns the log index to send in a [probe] if the transfer has stalled. A transfer has
+    /// stalled if the follower has acknowledged no chunk since the last heartbeat.
+    ///
+    /// The probe queues behind the chunks in flight, so the response shows whether the chunks were
+    /// lost or only slow.
     pub(crate) fn on_heartbeat(&mut self) -> Option<Index> {
         (!core::mem::take(&mut self.is_acknowledged)).then(|| probe::behind_chunks(self.next()))
     }
 
     /// Handles a follower's rejection of the message with log index `index`.
     ///
-    /// If that message was a probe sent after all chunks in flight, those chunks were lost. The
-    /// leader sends a second probe with a different index, and resends a chunk only when that probe
-    /// is rejected too. The first probe may have been sent many times, so resending at once would
-    /// cause one retransmission per copy.
+    /// The leader recovers lost chunks in two steps:
+    ///
+    /// 1. The follower rejects a probe that was sent after all chunks in flight, so those chunks
+    ///    were lost. The leader sends a second probe with a different index.
+    /// 2. The follower rejects the second probe. The leader resends a chunk.
+    ///
+    /// The first probe may have been sent many times. Without the second probe, each copy would
+    /// cause a retransmission.
     pub(crate) fn on_rejected(&mut self, index: Index) -> Option<Resend> {
         if index != probe::behind_chunks(self.next()) {
             return None;

@@ -57,7 +57,7 @@ pub struct Request<K, W> {
 /// An operation on a replicated object.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Operation<W> {
-    /// Changes the object. The response is [`Response::Written`], except that a write-once register
+    /// Changes the object. Most objects respond with [`Response::Written`]. A write-once register
     /// responds with its stored value.
     Write(W),
     /// Returns the object's value. The response is [`Response::Value`].

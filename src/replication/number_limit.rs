@@ -13,8 +13,9 @@ pub struct NumberLimit {
 }
 
 impl NumberLimit {
-    /// Whether to accept the sequence number `number` from a peer. `held` is the highest local
-    /// sequence number. A rejection may raise the limit for later calls.
+    /// Whether a peer's sequence number `number` is within the limit. `held` is the highest local
+    /// sequence number. Rejecting a number raises the limit, unless that number exceeds
+    /// `NUMBER_MAX`.
     pub(super) fn allows(&mut self, number: u64, held: u64) -> bool {
         let limit = held.max(self.raised).saturating_add(MISSED_MAX);
         let allows = number <= limit.min(NUMBER_MAX);

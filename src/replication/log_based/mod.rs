@@ -124,8 +124,9 @@ pub struct State<K: Data, V: Data> {
     pub server: raft::State<Replica<K, V>>,
     /// The requests from this process's clients that have not been answered yet, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,
-    /// The reads that each process has forwarded to this leader. A read's outcome is the version of
-    /// the leader's replica, or `None` until a quorum has confirmed that this server still leads.
+    /// The reads that each process has forwarded to this leader. Each read maps to `None` until a
+    /// quorum confirms that this server still leads. The read then maps to the version of the
+    /// leader's replica.
     pub reads: BTreeMap<ProcessId, Repeatable<Option<u64>>>,
     /// Whether the replica has every write that this process's clients have observed. False after a
     /// restart, until the process answers a request that went through the leader.
@@ -137,8 +138,8 @@ pub struct State<K: Data, V: Data> {
 pub struct Pending<K, V> {
     /// The request.
     pub request: Request<K, V>,
-    /// The version that the replica must reach before it answers a read, or `None` until the leader
-    /// has sent that version.
+    /// For a read, the version that the replica must reach before it answers. `None` for a write,
+    /// and for a read that awaits the leader's response.
     pub version: Option<u64>,
 }
 

@@ -9,8 +9,8 @@ use crate::raft::{self, Proposal, Raft, Role};
 use crate::replication::{Operation, Origin, Output, Request, Response, Ticket};
 
 impl<K, V> Pending<K, V> {
-    /// Whether the request must still be resent to the leader on a timeout. This holds for every
-    /// pending write, and for a read until the leader responds.
+    /// Whether the request must be resent to the leader on a timeout. A write is resent until it
+    /// completes. A read is resent until the leader responds.
     pub(super) fn waits_for_leader(&self) -> bool {
         self.version.is_none()
     }
@@ -22,7 +22,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
     pub(super) fn on_input(&mut self, input: Input<LogBased<K, V, R>>) {
         match input {
             Input::Start(durable) => {
-                // Empty durable state means that this process's clients have seen no write yet.
+                // A restarted replica may lack writes that its clients have seen. If the disk is
+                // empty, the clients have seen no writes, so the replica is current.
                 self.state.is_current = durable == raft::Durable::default();
                 self.step_server(Input::Start(durable));
             }
@@ -49,7 +50,8 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         self.state.pending.insert(ticket, pending);
         let reads_locally = self.protocol.configuration.reads == Reads::Local;
         if reads_locally && (self.protocol.rules).may_answer_at_once(self.state.is_current) {
-            // A local read may be stale, so require only version 0. This call ignores writes.
+            // A local read may be stale, so version 0 suffices. If the request is a write,
+            // `on_version` does nothing.
             self.on_version(ticket, 0);
         }
         self.forward(ticket);
@@ -200,9 +202,11 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
         }
     }
 
-    /// Passes an input to the Raft server. Afterwards, answers the requests that were waiting for
-    /// the newly applied entries, resends pending requests if the leader has changed, and compacts
-    /// the log if it is too long.
+    /// Passes an input to the Raft server, and reacts to the result:
+    ///
+    /// - If entries were applied, answers the requests that were waiting for them.
+    /// - If the leader has changed, resends the pending requests.
+    /// - If the log is too long, compacts it.
     fn step_server(&mut self, input: Input<Raft<Replica<K, V>>>) {
         let (committed, led_by) = (self.state.server.commit, self.leader());
         let mut own = EffectList::new();
@@ -257,8 +261,7 @@ impl<K: Data, V: Data, R: Rules> ProcessStep<'_, K, V, R> {
                     }
                 }
             }
-            // Writes need no handling here, because `step_server` answers them once they are
-            // applied.
+            // `step_server` answers each write once the replica has applied it.
             _ => {}
         }
     }

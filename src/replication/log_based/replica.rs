@@ -52,7 +52,7 @@ pub struct Reached {
     pub process: ProcessId,
     /// The request's ticket.
     pub ticket: Ticket,
-    /// The replica's version just after it executed the request.
+    /// The replica's version just after the request was executed.
     pub version: u64,
 }
 
@@ -68,15 +68,15 @@ pub enum Part<K, V> {
 }
 
 impl<K, V> Replica<K, V> {
-    /// Whether the write that `process` forwarded with `ticket` has been applied. The replica
-    /// forgets a write once `process` reports that it will not resend it, and returns `false` from
-    /// then on.
+    /// Whether the replica remembers applying the write that `process` forwarded with `ticket`. The
+    /// replica forgets a write once `process` reports that the write will not be resent.
     pub fn has_applied(&self, process: ProcessId, ticket: Ticket) -> bool {
         let applied = self.applied.get(&process);
         applied.is_some_and(|applied| applied.outcomes.contains_key(&ticket))
     }
 
-    /// Whether `process` has reported, with a later write, that it will not resend this ticket.
+    /// Whether `process` has stopped resending `ticket`. The replica learns this from later writes,
+    /// which carry their sender's oldest pending ticket.
     pub fn is_past(&self, process: ProcessId, ticket: Ticket) -> bool {
         let applied = self.applied.get(&process);
         applied.is_some_and(|applied| ticket < applied.oldest)

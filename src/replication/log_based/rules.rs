@@ -19,7 +19,7 @@ pub trait Rules: Send + Sync {
     }
 
     /// Whether a process may answer a read without contacting the leader. `is_current` means that
-    /// its replica has every write that its clients have observed.
+    /// the local replica has every write that the process's clients have observed.
     fn may_answer_at_once(&self, is_current: bool) -> bool {
         is_current
     }

@@ -29,8 +29,8 @@ pub trait DataType: 'static {
     /// Returns the value that a read of `state` observes.
     fn value(state: &Self::State) -> Self::Value;
 
-    /// Returns the tag of the write that produced `effect`, if the effect contains it. For example,
-    /// a set removal returns `None`, because it holds only the tags of the additions it cancels.
+    /// Returns the tag of the write that produced `effect`, or `None` if the effect omits that tag.
+    /// For example, a set removal holds the tags of the cancelled additions, but not its own tag.
     fn tag(effect: &Self::Effect) -> Option<Tag>;
 }
 

@@ -117,7 +117,7 @@ impl<K: Data, T: DataType, R: Rules> OperationBased<K, T, R> {
 /// A write, as it is sent to all processes.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Update<K, E> {
-    /// The write's causal dependencies: the updates that the writer had applied before it.
+    /// The write's causal dependencies: the updates that the writer had already applied.
     pub needs: VectorClock,
     /// The object's name.
     pub key: K,
@@ -139,7 +139,7 @@ pub struct State<K: Data, T: DataType> {
     pub stored: Durable<K, T>,
     /// The updates that arrived before their dependencies, keyed by writer and sequence number.
     pub early: BTreeMap<(ProcessId, u64), Update<K, T::Effect>>,
-    /// How many of the local process's updates each process has acknowledged.
+    /// For each process, the number of local updates that it has acknowledged.
     pub delivered: VectorClock,
 }
 
@@ -283,8 +283,8 @@ impl<K: Data, T: DataType, R: Rules> ObjectsStep<'_, K, T, R> {
         Tag { number, writer }
     }
 
-    /// Applies a record and persists it. Later messages and responses wait until it is durable,
-    /// because they may depend on it.
+    /// Applies and persists a record. Later messages and responses may depend on the record, so
+    /// they wait until the record is durable.
     fn store(&mut self, record: Record<K, T::Effect, T::State>) {
         self.state.stored.fold(&record);
         self.persist(record);

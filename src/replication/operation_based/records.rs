@@ -34,7 +34,8 @@ pub enum Record<K, E, S> {
     Clock(VectorClock),
     /// An object's state. Written by compaction.
     Object(K, S),
-    /// A local update that another process may lack, with its number. Written by compaction.
+    /// The sequence number and contents of a local update that another process may lack. Written by
+    /// compaction.
     Unconfirmed(u64, Update<K, E>),
 }
 

@@ -19,8 +19,8 @@ pub trait Rules: Send + Sync {
         applied.includes(needs)
     }
 
-    /// Returns the logical time for a new write's tag. It is later than that of every update that
-    /// the writer has already applied.
+    /// Returns the logical time for a new write's tag. The new write is ordered after every update
+    /// that the writer has already applied.
     fn number(&self, applied: &VectorClock) -> u64 {
         applied.total().saturating_add(1)
     }

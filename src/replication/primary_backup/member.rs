@@ -77,7 +77,7 @@ impl<K: Data, V: Data, R: Rules> MemberStep<'_, K, V, R> {
         }
     }
 
-    /// Sends or resends a request to the primary, unless it has already been answered.
+    /// Sends or resends a request to the primary, if the request is still pending.
     fn forward(&mut self, ticket: Ticket) {
         let Some(request) = self.state.pending.get(&ticket).cloned() else {
             return;

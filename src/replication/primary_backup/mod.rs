@@ -213,8 +213,8 @@ pub enum Message<K, V> {
     Respond(Output<Option<V>>),
     /// The primary sends a write to a backup.
     Replicate {
-        /// The backup may apply `write` only if it has the writes up to this sequence number. The
-        /// primary skips any writes in between, because they have been overwritten.
+        /// The backup may apply `write` only if it has the writes up to this sequence number. Any
+        /// writes between `after` and `write` have been overwritten, so the primary skips them.
         after: u64,
         /// The write.
         write: Replicated<K, V>,

@@ -132,8 +132,8 @@ impl<K: Data, V: Data, R: Rules> PrimaryStep<'_, K, V, R> {
     fn on_write(&mut self, key: K, value: V, origin: Option<Origin>, ticket: Ticket) {
         let number = self.state.copies.write(key.clone(), value.clone());
         if let Some(origin) = origin {
-            // Forget the sender's writes with tickets below `origin.oldest`. The sender no longer
-            // waits for them, because it has either received their responses or crashed.
+            // Forget the sender's writes with tickets below `origin.oldest`. The sender has either
+            // received the responses or crashed, so it will not resend those writes.
             let its = self.state.applied.entry(origin.process).or_default();
             for past in its.note(origin.ticket, origin.oldest, number) {
                 self.state.waiting.remove(&past);

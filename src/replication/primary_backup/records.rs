@@ -37,7 +37,7 @@ pub struct Copies<K, V> {
     /// The number of the last applied write, or 0 if there is none.
     pub number: u64,
     /// The highest write number that the primary is known to have assigned. This copy is consistent
-    /// once the `number` field reaches it.
+    /// once `number` reaches `newest`.
     pub newest: u64,
     /// The latest write to each register. A register that was never written has no entry.
     pub registers: BTreeMap<K, Written<V>>,
@@ -62,7 +62,8 @@ impl<K: Data, V: Data> Copies<K, V> {
         self.registers.insert(write.key, write.written);
     }
 
-    /// Returns each register's latest write if its sequence number exceeds `number`, oldest first.
+    /// Returns the writes after sequence number `number`, oldest first. Overwritten writes are
+    /// omitted.
     pub(super) fn since(&self, number: u64) -> Vec<(&K, &Written<V>)> {
         let all = self.registers.iter();
         let mut later: Vec<_> = all.filter(|(_, written)| written.number > number).collect();
@@ -120,8 +121,8 @@ impl<K: Data, V: Data> DiskState for Durable<K, V> {
         }
     }
 
-    /// Returns a separate record for each register, to keep the records small. The most recently
-    /// applied write follows the others, because replaying a write sets `copies.number`.
+    /// Returns a separate record for each register, to keep the records small. Replaying a write
+    /// sets `copies.number`, so the most recently applied write must be replayed last.
     fn records(&self) -> Vec<Record<K, V>> {
         let mut writes = self.copies.since(0);
         writes.sort_by_key(|(_, written)| written.number == self.copies.number);
