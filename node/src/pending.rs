@@ -4,9 +4,12 @@
 //! and trigger retransmissions, which add even more load. Services therefore limit the number of
 //! concurrent requests with a [`Window`], and queue the rest outside the protocol.
 //!
-//! Requests that need the same nodes share a *lane*, which has its own queue and windows. An
-//! accepted request waits in that queue until the lane can start it. A failed node therefore delays
-//! only the lanes that need it.
+//! Requests that need the same nodes share a *lane*, so a failed node delays only the lanes that
+//! need it. Each lane has a queue and two windows:
+//!
+//! * `started_window` limits the requests that the protocol is running. Further requests queue.
+//! * `accepted_window` limits the total of running and queued requests. Further requests are
+//!   refused.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -22,11 +25,11 @@ use crate::window::{ACCEPTED, Arrival, STARTED, Window, count_shed};
 
 /// The maximum number of pending requests at a node, across all lanes.
 const PENDING_MAX: Tunable = Tunable::new("pending requests", 1 << 8, 1 << 16);
-/// The size of pending requests, in bytes, at which a node refuses further writes. A peer's outbox
-/// must hold several times this much, or retransmissions would crowd out responses.
+/// A node refuses further writes once its pending requests total this many bytes. The outbox for
+/// each peer must be several times larger, so that retransmissions leave space for responses.
 const PENDING_BYTES_MAX: Tunable = Tunable::new("bytes of pending requests", 1 << 20, 16 << 20);
-/// How long a request may be queued before it is refused. The wait restarts whenever the lane's
-/// `started_window` grows to a new peak.
+/// How long a request may be queued before it is refused. The time counts from the request's
+/// arrival or from `Lane::peak`, whichever is later.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 /// Above this number of lanes, the lanes that have been idle for [`WAIT_MAX`] are dropped.
 const LANES_MAX: usize = 64;
@@ -61,8 +64,9 @@ struct Lane<R> {
     started: usize,
     accepted_window: Window,
     started_window: Window,
-    /// The largest limit of `started_window` since the queue was last empty, and when it was
-    /// reached. A queue does not indicate overload while the window is still growing.
+    /// The highest limit that `started_window` has reached since the queue was last empty, and the
+    /// time of that peak. Queueing before that time does not count as overload, because the window
+    /// was still growing.
     peak: (usize, Instant),
     last_used: Instant,
 }
@@ -81,9 +85,8 @@ struct Started {
     accepted: Accepted,
     lane: u64,
     arrival: Arrival,
-    /// The time from which `accepted_window` measures this request's latency: its arrival or the
-    /// lane's `peak`, whichever is later. This excludes time spent in the queue while
-    /// `started_window` was still growing, which does not indicate overload.
+    /// The start of the latency measurement for `accepted_window`. This is the request's arrival or
+    /// the time of `Lane::peak`, whichever is later.
     loaded: Arrival,
 }
 

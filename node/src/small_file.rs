@@ -4,9 +4,9 @@
 //! it in place would be unsafe, because after a failed sync Linux may keep serving contents that
 //! never reach the disk.
 //!
-//! An operator may run a command as root in a directory that belongs to the service's user. So that
-//! the service can still read its files, a replaced file keeps its owner, and a new file or
-//! directory inherits the owner of its parent directory.
+//! The service must still be able to read its files after an operator has run a command as root. A
+//! replaced file therefore keeps its owner. A file or directory that root creates inherits the
+//! owner of its parent directory.
 
 use std::fs::{self, DirBuilder, File, Metadata, Permissions};
 use std::io::{self, ErrorKind, Write};
@@ -75,7 +75,8 @@ pub fn create_directory(directory: &Path) -> io::Result<()> {
     sync_name(directory)
 }
 
-/// If root owns the open file `new`, gives it the same owner as the parent directory of `path`.
+/// If root owns the file `new`, gives the file the same owner as its directory. `path` is the
+/// file's path.
 pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
     let directory = directory_of(path).metadata()?;
     match new.metadata()?.uid() == 0 && directory.uid() != 0 {
@@ -84,8 +85,8 @@ pub fn inherit_owner(new: &File, path: &Path) -> io::Result<()> {
     }
 }
 
-/// Gives a new file the owner and permissions of the file that it replaces. If `mode` is `PRIVATE`,
-/// only the owner's permissions are copied, with the exception below.
+/// Gives a new file the owner and permissions of the file that it replaces. A `PRIVATE` file keeps
+/// only the owner's permissions. If that owner is root, the group can also keep its read access.
 fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
     copy_owner(new, old)?;
     let current = new.metadata()?;
@@ -100,7 +101,8 @@ fn copy_access(new: &File, old: &Metadata, mode: u32) -> io::Result<()> {
 }
 
 fn copy_owner(new: &File, model: &Metadata) -> io::Result<()> {
-    // Only root can change the owner. Change the group in a separate call, which may still succeed.
+    // Use two calls, because a user other than root may be able to change the group, but cannot
+    // change the owner.
     unless_forbidden(fchown(new, None, Some(model.gid())))?;
     unless_forbidden(fchown(new, Some(model.uid()), None))
 }

@@ -1,8 +1,8 @@
 //! A retransmission timeout that adapts to how long decrees (Paxos instances) take.
 //!
-//! Every node is a proposer, so a node's peers can be overloaded even if it limits its own
-//! requests. With a fixed timeout, the node would resend messages that are merely queued, which
-//! would lengthen the queues further.
+//! Under overload, a fixed timeout would resend messages that are merely queued at a peer, and so
+//! lengthen the queue. A node cannot prevent that overload by limiting its own requests, because
+//! all other nodes also send proposals to the peer.
 
 use std::time::{Duration, Instant};
 
@@ -34,11 +34,13 @@ impl ResendTimeout {
         }
     }
 
-    /// Returns the resend timeout, and starts timing this register's decree unless another is
-    /// already being timed.
+    /// Returns the resend timeout. If no measurement is in progress, also starts measuring how long
+    /// this register's decree takes.
     ///
-    /// The timeout is three times the latest measurement. Because large values take longer, it is
-    /// at least `least * (1 + MiB of pending requests)`. It never exceeds [`Self::longest`].
+    /// The timeout is the larger of two values, capped at [`Self::longest`]:
+    ///
+    /// * three times the latest measurement;
+    /// * `least * (1 + MiB of pending requests)`, because large values take longer.
     pub(super) fn stretch(
         &mut self,
         name: &Name,

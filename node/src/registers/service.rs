@@ -75,8 +75,9 @@ pub struct Status {
 /// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct RegisterSettings {
-    /// The minimum back-off of a rejected proposer. Each back-off is random, up to twice the
-    /// minimum, and the range doubles with each further round.
+    /// The minimum back-off of a rejected proposer. In the first round, the back-off is random
+    /// between `campaign` and `2 * campaign`. Both bounds double with each further round, up to
+    /// `PaxosTimeouts::DOUBLINGS_MAX` times.
     pub campaign: Duration,
     /// The interval between retransmissions. It grows up to tenfold while decrees are slow.
     pub resend: Duration,
@@ -140,8 +141,8 @@ impl Service {
     }
 }
 
-/// Chooses an operation's queue (lane) by the number of round trips that it needs: none if the
-/// register's value is known to be chosen, otherwise one for a read and two for a write.
+/// Chooses an operation's queue (lane) by the number of round trips that the operation needs. A
+/// read needs one, and a write needs two. Neither needs any if the node knows the chosen value.
 fn lane(state: &State<Name, Bytes>, operation: &Operation) -> u64 {
     let is_chosen = |name: &Name| matches!(state.get(name), Some(Register::Chosen(_)));
     match operation {

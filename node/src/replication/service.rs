@@ -216,8 +216,8 @@ where
         if key.len() > NAME_MAX || size > VALUE_MAX {
             return caller.answer(Answer::<O::Value>::TooLong);
         }
-        // Reads and writes use separate lanes, because writes may wait for a node that reads do not
-        // need.
+        // Reads and writes use separate lanes, so that reads do not queue behind blocked writes.
+        // For example, a write may wait for a failed primary while reads are served locally.
         let lane = u64::from(is_write);
         let has_ticket = self.tickets.end - self.tickets.start > self.pending.len();
         if !has_ticket || self.pending.refuses(lane, is_write) {

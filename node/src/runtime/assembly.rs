@@ -29,9 +29,10 @@ pub struct Site {
     pub store: Store,
     /// The node's listener.
     pub listener: Listener,
-    /// The store id (incarnation) of each initial node, used to detect a replaced disk. If this is
-    /// empty, the node reads the ids from its store. A new node has none recorded yet, so it waits
-    /// until it has been [introduced](crate::transport::introduce) to all its peers.
+    /// The store id (incarnation) of each initial node, used to detect a replaced disk.
+    ///
+    /// If this field is empty, an existing node reads the ids from its store. A new node learns the
+    /// ids by waiting until it has been [introduced](crate::transport::introduce) to all its peers.
     pub disks: Disks,
     /// The settings that are recorded in the store, and must be the same at every start.
     pub fixed: FixedSettings,
@@ -85,8 +86,9 @@ impl Site {
     ///
     /// # Errors
     ///
-    /// If the store fails, does not match this node's entry in [`Site::disks`], or has recorded
-    /// different settings.
+    /// * The store fails.
+    /// * The store's id differs from this node's entry in [`Site::disks`].
+    /// * The settings recorded in the store differ from `Site::fixed`.
     pub async fn assemble<P: Protocol, S: Service<P>>(
         self,
         protocol: P,
@@ -103,8 +105,8 @@ impl Site {
         protocol: P,
         service: S,
     ) -> Result<Assembly<P, S>, Error> {
-        // Store the settings only now, so that the operator can still correct them while a new node
-        // is waiting for its peers.
+        // Stored settings cannot be changed. A new node therefore stores them only after it has met
+        // its peers, so that the operator can correct a mistake until then.
         self.store.keep_settings(&self.fixed)?;
         let (hello, peers, checks) = (self.hello(disks), self.peers(), self.checks(members));
         let node = Node {

@@ -1,5 +1,5 @@
-//! Finds the id (incarnation) of every node's store at startup, so that a replaced disk can be
-//! detected.
+//! Finds the id (incarnation) of every node's store at startup. Nodes use these ids to detect a
+//! replaced disk.
 
 use std::collections::BTreeMap;
 

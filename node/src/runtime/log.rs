@@ -1,9 +1,12 @@
 //! Collects a process's records into batches, and compacts its log.
 //!
-//! Snapshots and checkpoints are written in the background as blobs. The node first reserves a
-//! position in the log, and keeps appending after it. Once the blob is durable, a reference to it
-//! fills that position and replaces all earlier records. Later records are not rewritten. The space
-//! of the old ones is recycled in the background.
+//! The node compacts the log with a snapshot or a checkpoint. Both take the same steps:
+//!
+//! 1. The node reserves a position in the log. New records go after that position.
+//! 2. A background thread writes the snapshot or checkpoint as a blob.
+//! 3. Once the blob is durable, the node fills the reserved position with a reference to the blob.
+//!    The reference replaces all earlier records. Later records are not rewritten.
+//! 4. The background thread recycles the space of the replaced records.
 //!
 //! A *snapshot* is a record that [summarises](DiskState::sums_up) the log. The service *prepares* a
 //! snapshot by having the node store its blob before the process writes the record.
@@ -40,25 +43,28 @@ pub(super) struct Checkpoint {
     pub(super) reserved_by: u64,
     /// The checkpoint's blob. `None` until the reservation is durable.
     pub(super) blob: Option<BlobId>,
-    /// The size of the log before the reservation, in bytes.
+    /// The size of the log before the checkpoint's reserved position, in bytes.
     pub(super) log_bytes: usize,
 }
 
 /// A snapshot record that is stored as a blob before the process writes it.
 pub(super) struct Prepared<R> {
     record: R,
-    /// The records that will fill the reserved positions. They reproduce the state after `record`.
+    /// The process's durable state after `record`, as a list of records. This list will fill the
+    /// log positions that are reserved for the snapshot.
     records: Vec<R>,
     /// The blob that stores the snapshot record in `records`.
     pub(super) blob: BlobId,
-    /// The size of the log before the reservation, in bytes.
+    /// The size of the log before the snapshot's reserved positions, in bytes.
     pub(super) log_bytes: usize,
 }
 
 impl<P: Protocol> DiskLog<P> {
-    /// Starts storing a snapshot record that the process will write later. `durable` is the state
-    /// after that record. All earlier records must already have been appended, and counted in
-    /// `log_bytes`, the size of the log.
+    /// Starts storing a snapshot record that the process will write later. The caller must first
+    /// append all earlier records.
+    ///
+    /// * `durable` is the state after the snapshot record.
+    /// * `log_bytes` is the size of the log, including all earlier records.
     pub(super) fn prepare(
         &mut self,
         process: &Process<P>,

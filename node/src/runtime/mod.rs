@@ -16,9 +16,12 @@
 //!
 //! # Threads
 //!
-//! Three threads support the event loop. One writes the log, one writes snapshots and checkpoints
-//! and deletes old records, and one frees large values. The event loop never syncs the log itself,
-//! because it must serve timers during a slow sync.
+//! The event loop never syncs the log itself, because it must serve timers during a slow sync.
+//! Three other threads do the slow work:
+//!
+//! * One writes the log.
+//! * One writes snapshots and checkpoints, and deletes old records.
+//! * One frees large values.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,9 +66,11 @@ pub enum Inspection<'a, P: Protocol> {
     Recovered(&'a P::Durable),
     /// The node is passing this record to the log. The record is not durable yet.
     Written(&'a RecordOf<P>),
-    /// The process has learned that this many further records are durable.
+    /// The process has learned that its oldest pending records are durable. The field counts
+    /// those records.
     Durable(usize),
-    /// Asks the service to add its own resource usage, and that of the process state, to `Levels`.
+    /// Requests a report of resource usage. The service adds its own usage and the process state's
+    /// usage to `Levels`.
     Levels(&'a P::State, &'a mut Levels),
 }
 
@@ -120,8 +125,11 @@ pub trait Service<P: Protocol>: Send + 'static {
     /// record. The node stores the snapshot in the background, and then calls
     /// [`Service::prepared`].
     ///
-    /// The record must commute with all records that the process writes meanwhile. Returning a new
-    /// record cancels an earlier one that the process has not written yet.
+    /// The process may write other records before it writes the snapshot record. The snapshot
+    /// record must commute with all of those records.
+    ///
+    /// If this method returns a second snapshot record before the process has written the first,
+    /// the node cancels the first.
     ///
     /// Called after each iteration of the event loop, except while the log is being replaced.
     fn prepare(&mut self, _state: &P::State) -> Option<(RecordOf<P>, P::Durable)> {

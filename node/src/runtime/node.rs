@@ -21,8 +21,8 @@ use quorate::raft::ConfigurationError;
 pub struct NodeSettings {
     /// The transport's limits and timeouts.
     pub transport: TransportSettings,
-    /// The capacity of the message inbox, and also of the request inbox. The node stops reading
-    /// from the network into an inbox while it is full.
+    /// The capacity of each inbox. A node has one inbox for messages and one for requests. While an
+    /// inbox is full, the node stops reading that inbox's traffic from the network.
     pub inbox_max: usize,
     /// The maximum number of items that one iteration of the event loop takes from each inbox.
     pub turn_max: usize,
@@ -34,9 +34,10 @@ pub struct NodeSettings {
     /// must tolerate the loss of buffered records in a crash.
     pub lazy_max: Duration,
     /// The maximum size of the records waiting to be written, in bytes. Above this limit, the node
-    /// drops its peers' messages. Otherwise a majority with faster disks could run ahead until the
-    /// backlog filled this node's memory. Clients are still served, because their pending requests
-    /// have separate limits.
+    /// drops its peers' messages. It still serves clients, whose requests have separate limits.
+    ///
+    /// The limit protects a node with a slow disk. A faster majority does not wait for that node,
+    /// so an unlimited backlog could fill the node's memory.
     pub backlog_max: usize,
 }
 
@@ -121,9 +122,11 @@ where
         self.run_with_peers(stop, readiness, None, None).await
     }
 
-    /// Like [`Node::run_reporting`], but supports membership changes and TLS. If `peers` is given,
-    /// the node connects to the members in its roster instead of [`Node::peers`], and stores the
-    /// roster whenever it changes. If `tls` is given, the node authenticates its peers and clients.
+    /// Like [`Node::run_reporting`], but supports membership changes and TLS.
+    ///
+    /// * The argument `peers`, if given, holds the roster of members and overrides [`Node::peers`].
+    ///   The node connects to those members, and stores the roster whenever it changes.
+    /// * If `tls` is given, the node authenticates its peers and clients.
     ///
     /// # Errors
     ///

@@ -192,8 +192,9 @@ impl<P: Protocol> Process<P> {
         outside.start_timers(&self.driver.state, now);
     }
 
-    /// Appends the new records to the log. If one of them is a snapshot that was not
-    /// [prepared](Log::is_prepared), replaces the log with the current durable state instead.
+    /// Passes the new records to the log, normally by appending them. If the records include a
+    /// snapshot that was not [prepared](Log::is_prepared), this method replaces the whole log with
+    /// the current durable state instead.
     ///
     /// # Errors
     ///

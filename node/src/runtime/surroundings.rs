@@ -29,8 +29,8 @@ impl Network {
         let place = self.waiting.iter().position(|(peer, _)| *peer == to);
         match (urgency, place) {
             (Urgency::Now, Some(place)) => {
-                // An urgent message normally flushes the deferred ones too, but not if the outbox
-                // has dropped it, so flush explicitly.
+                // Sending an urgent message normally flushes the deferred messages. Flush
+                // explicitly, in case the outbox has dropped the urgent message.
                 self.transport.flush(self.waiting.remove(place).0);
             }
             (Urgency::Later, None) => self.waiting.push((to, now() + LINGER)),

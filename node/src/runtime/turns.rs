@@ -168,8 +168,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                         .poll_recv_many(context, &mut asked, turn_max)
                         .is_ready()
             };
-            // Report resource usage to the simulator without running an iteration. An extra
-            // iteration would do any overlooked work, and so hide a lost wake-up.
+            // Answer the simulator's requests for resource usage without running an iteration. An
+            // extra iteration would hide a lost wake-up, by doing the work that was left waiting.
             while let Some(simulator) = wakeups.wait(self.next_alarm(), &mut poll_inboxes).await {
                 simulator.report(self.levels());
             }
@@ -289,8 +289,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             self.shrinks = false;
             self.log.blobs.shrink();
         }
-        // Start no snapshot while the log is being replaced. The old data must be deleted first, so
-        // that the disk never needs space for three copies.
+        // Do not start a snapshot while the log is being replaced. The disk would need space for
+        // three copies of the state: the old log, the new log and the snapshot.
         let may_be_replacing =
             self.replaced_by.is_some() || self.log.prepared.is_some() && self.process.has_more();
         if !may_be_replacing && let Some((record, durable)) = service.prepare(self.process.state())
@@ -323,8 +323,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             bytes,
             max.saturating_add(max.max(1 << 13)),
         );
-        // Unlike `bytes`, the stored size includes the checkpoint. Adding `max` allows for that,
-        // because the limit is always at least twice the checkpoint's size.
+        // `stored` includes the checkpoint, but `bytes` does not. `max` covers the difference,
+        // because it is at least twice the checkpoint's size.
         let stored = self.log.blobs.stored_bytes(self.process.me()) as u64;
         levels.at_most("bytes in the stored log", stored, bytes.saturating_add(max));
         self.log.add_levels(&mut levels);

@@ -17,7 +17,8 @@ use crate::environment::{
 };
 use crate::storage::{self, BlobId, DiskSpace};
 
-/// If a timer is overdue by more than this, the node reads its sockets before firing it.
+/// A timer that is overdue by more than this suggests that the node was paused. The node then reads
+/// its sockets before it fires the timer.
 const OVERDUE: Duration = Duration::from_millis(20);
 
 /// The outcome of a disk write.
@@ -47,8 +48,8 @@ pub(super) struct Wakeups {
     /// The finished writes that the next iteration of the event loop will handle.
     pub(super) done: Vec<Written>,
     written: UnboundedReceiver<Written>,
-    /// A future that sends `Finished::Space` whenever postponed writes can resume. It completes
-    /// when shutdown begins, after which this field is `None`.
+    /// A future that runs until shutdown begins, and is then replaced by `None`. The future sends
+    /// `Finished::Space` whenever postponed writes can resume.
     running: Option<Rarely<BoxFuture<'static, ()>>>,
     /// The timer that wakes the event loop, and its deadline.
     alarm: Option<(Pin<Box<Timer>>, Instant)>,
@@ -85,9 +86,10 @@ impl Wakeups {
         self.running.is_none()
     }
 
-    /// Waits for the next event, or until `deadline`. Yields even if an event is already pending,
-    /// so that the socket tasks can run. Returns `None`, unless a simulator requests a report of
-    /// the node's resource usage, in which case it returns the simulator immediately.
+    /// Waits for the next event or for `deadline`, and returns `None`. Yields even if an event is
+    /// already pending, so that the socket tasks can run.
+    ///
+    /// If a simulator requests a report of resource usage, returns that simulator immediately.
     pub(super) async fn wait(
         &mut self,
         deadline: Option<Instant>,

@@ -15,8 +15,8 @@ pub(super) enum Write {
     Append(Vec<u8>),
     /// Replaces the log with these records, and deletes the old ones at once.
     Replace(Vec<Vec<u8>>),
-    /// Replaces the log with these records. The old ones stay in the store until
-    /// [`Blobs::delete`](super::Blobs::delete).
+    /// Replaces the log with these records. The old records stay in the store until the next call
+    /// to [`Blobs::delete`](super::Blobs::delete).
     Begin(Vec<Vec<u8>>),
     /// Reserves this many positions in the log.
     Reserve(u64),
@@ -88,8 +88,8 @@ impl Batch {
         self.0.push((process, Write::Reserve(records as u64)));
     }
 
-    /// Writes records to the most recently reserved positions. They replace all earlier records, as
-    /// in [`Batch::replace_by`]. Later records are kept.
+    /// Writes records to the most recently reserved positions. The log before those positions is
+    /// replaced, as in [`Batch::replace_by`]. The log after those positions is kept.
     ///
     /// # Errors
     ///

@@ -56,8 +56,9 @@ impl Store {
         })
     }
 
-    /// Converts a stopped node's store to format 2, or to format 3 if it has a roster. The disk
-    /// needs space for a second copy of the records in the log file.
+    /// Converts a stopped node's store to format 2, or to format 3 if it has a roster. The
+    /// conversion copies the log file's records to the database, so the disk needs space for both
+    /// copies.
     ///
     /// # Errors
     ///
@@ -70,9 +71,10 @@ impl Store {
                 let format = roster.map_or(FORMAT, |_| FORMAT_WITH_ROSTER);
                 tables::commit_twice(&engine.database, |transaction| {
                     transaction.open_table(IDENTITY)?.remove(LOG_KEY)?;
-                    // The high-water mark includes both the number of times that the store was
-                    // opened and the log position. Removing the log file loses the position, so
-                    // increment the count. Otherwise the store would appear to have lost commits.
+                    // Count an extra opening, so that the store does not appear to have lost
+                    // commits. The high-water mark includes the number of openings and the log
+                    // position. The extra opening makes up for the position, which disappears with
+                    // the log file.
                     tables::put_number(transaction, OPENED_KEY, store.opened + 1)?;
                     tables::put_number(transaction, FORMAT_KEY, format)
                 })?;

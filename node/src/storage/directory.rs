@@ -26,8 +26,8 @@ const COPIES: [&str; 2] = ["last-cluster.toml", "last-revoked.txt"];
 /// overwritten, because it holds no acknowledged data.
 pub(super) fn create(directory: &Path) -> Result<Box<dyn Disk>, Error> {
     let names = file_system().prepare_directory(directory)?;
-    // A log file is known to come from an interrupted creation only if the unfinished database file
-    // is there too. Otherwise it may hold real data, and must not be overwritten.
+    // An existing log file may hold real data. Overwrite it only if an unfinished database file
+    // shows that the store's creation was interrupted.
     let is_unfinished = names.iter().any(|name| name == UNFINISHED);
     let is_leftover = |name: &str| is_leftover(name) || (is_unfinished && name == LOG_FILE_NAME);
     if !(names.iter()).all(|name| name.to_str().is_some_and(is_leftover)) {

@@ -30,8 +30,8 @@ impl Engine {
         Ok(transaction.commit()?)
     }
 
-    /// Durably commits a change to the identity table, along with the log file's end position, if
-    /// any.
+    /// Durably commits a change to the identity table. If the store has a log file, the same
+    /// transaction saves the log's end position.
     pub(super) fn save(
         &self,
         change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,

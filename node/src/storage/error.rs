@@ -122,8 +122,12 @@ pub enum Error {
     /// Durable data is missing or damaged.
     #[error("the data is damaged ({0})")]
     Damaged(String),
-    /// The store lacks commits that its high-water mark records as synced. Either the last commit
-    /// is damaged, or the file is an older copy, which may lack any number of commits.
+    /// The store has lost synced commits: it is behind its high-water mark, a separate record of
+    /// the last synced commit. There are two possible causes:
+    ///
+    /// * The last commit is damaged.
+    /// * A file was replaced by an older copy. Any number of commits may then be missing.
+    ///
     /// [`Store::gap`](super::Store::gap) measures the loss. To open the store anyway, delete
     /// [`MARK_FILE_NAME`](super::MARK_FILE_NAME).
     #[error(

@@ -147,12 +147,14 @@ impl ForgetfulDisk {
         self.contents().now.clone()
     }
 
-    /// Prevents some unsynced sectors from ever reaching the disk, although reads still return
-    /// them. `is_lost` is called for each sector of each unsynced write, to select those sectors.
+    /// Loses some unsynced sectors: reads still return their data, but the data never reaches the
+    /// disk. `is_lost` decides for each sector of each unsynced write.
     ///
-    /// Linux does this when a sync fails: it marks the pages as clean, so later syncs skip them.
-    /// Calling this before a [crash](Self::crash) simulates torn writes in which an arbitrary
-    /// subset of the sectors survives.
+    /// This method can simulate two faults:
+    ///
+    /// * A failed sync on Linux. The kernel marks the pages as clean, so later syncs skip them.
+    /// * A torn write in which any subset of the sectors survives. Call [`crash`](Self::crash)
+    ///   next.
     pub fn lose_sectors(&self, mut is_lost: impl FnMut() -> bool) {
         let unsynced = &mut self.contents().unsynced;
         for operation in std::mem::take(unsynced) {
@@ -172,9 +174,9 @@ impl ForgetfulDisk {
         }
     }
 
-    /// Evicts some pages from the cache, so that reads no longer return their
-    /// [lost sectors](Self::lose_sectors). `is_evicted` is called once for each page with lost
-    /// sectors.
+    /// Simulates eviction from the page cache. `is_evicted` is called once for each page with
+    /// [lost sectors](Self::lose_sectors). If it returns `true`, reads of that page no longer
+    /// return the lost data.
     pub fn evict(&self, mut is_evicted: impl FnMut() -> bool) {
         let contents = &mut *self.contents();
         let mut stored = contents.synced.clone();
@@ -186,9 +188,11 @@ impl ForgetfulDisk {
         }
     }
 
-    /// Returns the disk as it would be after a crash. Synced data always survives. `survives` is
-    /// called with the index of each unsynced operation, and decides its fate. A resize is atomic,
-    /// so only [`Survives::Not`] loses it.
+    /// Returns the disk as it would be after a crash. Synced data always survives.
+    ///
+    /// The closure `survives` receives the index of each unsynced write or resize, and decides how
+    /// much of that operation survives. A resize cannot be torn: it survives whole unless the
+    /// closure returns [`Survives::Not`].
     pub fn crash(&self, mut survives: impl FnMut(usize) -> Survives) -> Self {
         let contents = self.contents();
         let mut bytes = contents.synced.clone();

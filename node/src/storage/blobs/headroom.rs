@@ -58,9 +58,12 @@ impl<'a> Allowance<'a> {
     }
 }
 
-/// Requests permission to write a blob of `size` bytes. If the disk is too full, this shrinks the
-/// store's files and tries again, but only if shrinking would make the blob fit or help to restore
-/// the disk's free-space reserve.
+/// Requests permission to write a blob of `size` bytes.
+///
+/// If the disk is too full, shrinks the store's files and retries in two cases:
+///
+/// * Shrinking would make the blob fit.
+/// * The disk's free space is below its reserve, and shrinking would free a worthwhile amount.
 pub(super) fn admit<'a>(
     engine: &RwLock<Engine>,
     space: &'a DiskSpace,
@@ -82,8 +85,10 @@ pub(super) fn admit<'a>(
     Err(Error::NoRoom { room, free })
 }
 
-/// Returns unused space to the file system. Shrinking the log file moves its records to the
-/// database, so that step is skipped if the disk has no space for them.
+/// Returns unused space to the file system, in two steps:
+///
+/// 1. Empties the log file into the database, if the disk has enough space for that move.
+/// 2. Compacts the database.
 pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
     let (begin, engine) = (now(), &mut *exclusive(engine));
     let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);

@@ -23,7 +23,7 @@ pub(super) enum Job {
     Write(Order, Source),
     /// Write the postponed blobs, if the disk now has the space.
     Resume,
-    /// Delete these blobs, and all old log records whose replacement is durable.
+    /// Delete these blobs. Also delete the old records of any log that has been durably replaced.
     Delete(Vec<BlobId>),
     Shrink,
 }

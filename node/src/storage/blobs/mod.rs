@@ -150,9 +150,9 @@ impl<R: Data> Blobs<R> {
         self.begin(Some(record.clone()), source, in_background)
     }
 
-    /// Starts a checkpoint of a process's log in the background. The checkpoint covers all records
-    /// before the most recently [reserved](super::Batch::reserve) position. The reservation must be
-    /// durable.
+    /// Starts a checkpoint of a process's log in the background. The caller must first
+    /// [reserve](super::Batch::reserve) a log position, and wait until the reservation is durable.
+    /// The checkpoint covers all records before the latest reservation.
     ///
     /// The records are read back from the store, so the process need not pause to copy its state.
     pub fn checkpoint<D: DiskState<Record = R>>(&mut self, process: ProcessId) -> BlobId {
@@ -211,8 +211,9 @@ impl<R: Data> Blobs<R> {
         removed.collect()
     }
 
-    /// Deletes these blobs in the background, along with all old log records whose replacement is
-    /// durable. The durable log must no longer refer to the blobs.
+    /// Deletes these blobs in the background. The durable log must no longer refer to them.
+    ///
+    /// If a log has been durably replaced, this also deletes the old log's records.
     pub fn delete(&self, blobs: Vec<Blob<R>>) {
         let ids = blobs.iter().map(|blob| blob.order.id);
         self.writer.send(Job::Delete(ids.collect()));
@@ -233,8 +234,8 @@ impl<R: Data> Blobs<R> {
             && let Ok((blobs, replaced)) = table::count(&shared(&engine))
         {
             levels.at_most("blobs on disk", blobs as u64, self.blobs.len() as u64);
-            // The limit is not zero, because roster-only frames at the start of the log file are
-            // also counted as replaced records.
+            // The limit is not zero, because `replaced` can overcount. It includes any frames at
+            // the start of the log file that hold only a roster.
             levels.at_most("bytes of replaced records", replaced, 1 << 11);
         }
     }

@@ -33,8 +33,7 @@ const UNPACED: Tunable = Tunable::new("pieces without a pause", 0, 1 << 7);
 /// memory, because the log grows until the blob is written.
 const PAUSE: u32 = 1;
 
-/// Returns the durability for the next part's transaction, so that one in every `UNSYNCED_MAX`
-/// parts is synced.
+/// Decides whether to sync the next transaction. One in every `UNSYNCED_MAX` is synced.
 fn next_durability(unsynced: &mut usize) -> Durability {
     *unsynced = (*unsynced + 1) % UNSYNCED_MAX.get();
     match unsynced {
@@ -43,8 +42,8 @@ fn next_durability(unsynced: &mut usize) -> Durability {
     }
 }
 
-/// Throttles background work so that it uses the disk at most half of the time. The flag enables
-/// throttling, and is cleared at shutdown.
+/// Throttles background work so that it uses the disk at most half of the time. Shutdown turns
+/// throttling off by clearing the `AtomicBool`.
 #[derive(Clone, Debug)]
 pub(super) struct Pace(pub(super) Arc<AtomicBool>);
 

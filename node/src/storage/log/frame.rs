@@ -8,9 +8,9 @@
 //! reused, so an old frame in recycled space is never valid. Clients do not know the salt, so they
 //! cannot write a value that passes for a frame.
 //!
-//! Recovery stops at the first invalid frame, and searches the remaining space for a valid tag. A
-//! crash can tear only the last frame, so a later tag proves that the invalid frame was damaged.
-//! This is why checksums are not chained: a chain could not be verified past the damage.
+//! Recovery stops at the first invalid frame, and must decide whether that frame is torn or
+//! damaged. A crash can tear only the last frame, so a valid tag later in the log proves damage.
+//! Checksums are not chained, because recovery must recognise frames that follow a damaged frame.
 
 use std::io::{self, BufReader, Read};
 use std::ops::Range;

@@ -1,15 +1,19 @@
-//! The log file of store format 4. A batch costs one write and one `fdatasync`, and a further write
-//! if its frame continues in another segment.
+//! The log file of store format 4. Each batch is one frame, and costs one write and one
+//! `fdatasync`. A frame that continues in another segment costs an extra write.
 //!
-//! To read a store, start from its database tables and apply the [frames](frame) of this file. The
-//! file is filled with zeros before use, so a sync need not update file system metadata. Once a
-//! process's records are replaced, the [segments] that held them are recycled. The tables hold the
-//! [`Layout`], which changes only when space is added or recycled.
+//! To read a store, start from its database tables and apply the [frames](frame) of the log file.
 //!
-//! The log ends at its first invalid frame. A frame is written only after the previous one is
-//! synced, so a crash can tear only the last. An invalid frame is therefore reported as damage if
-//! another frame follows it, if the layout records it as synced, or if the store is behind its
-//! high-water mark.
+//! The file consists of [segments]. A new segment is filled with zeros before use, so that a sync
+//! need not update file system metadata. Segments are recycled once their records are replaced. The
+//! tables hold the file's [`Layout`], whose segments change only when space is added or recycled.
+//!
+//! The log ends at its first invalid frame. A crash can tear only the last frame, because each
+//! frame is synced before the next is written. An invalid frame is therefore reported as damage in
+//! any of these cases:
+//!
+//! * Another frame follows the invalid frame.
+//! * The layout records the invalid frame as synced.
+//! * The store is behind its high-water mark.
 //!
 //! Locks are taken in this order: `reading`, `resizing`, a write transaction, `state`.
 
@@ -38,12 +42,12 @@ mod summary;
 
 /// The file grows by multiples of this many bytes.
 const PAGE: u64 = 1 << 12;
-/// A full file doubles in size, but grows by at most this many bytes unless a frame needs more. The
-/// limit keeps the delay short for the batch that is waiting for the space.
+/// Caps the doubling of a full log file: one step adds at most this many bytes, unless a single
+/// frame needs more. The cap keeps latency low, because a batch waits while the file grows.
 const GROWTH_MAX: Tunable = Tunable::new("growth of the log file", 1, 2 << 20);
 /// The size of each write of zeros during preallocation, in bytes. Larger writes would slow later
-/// syncs: the page cache groups data that is written together, and scans the whole group when a
-/// part is rewritten.
+/// syncs. The page cache keeps the pages of one write in a group, and a small overwrite makes the
+/// kernel scan the whole group.
 const ZEROS: Tunable = Tunable::new("zeros in a write", 1 << 12, 1 << 16);
 
 /// The location of the frames in the file. Its encoding is part of store format 4.
@@ -57,8 +61,8 @@ struct Layout {
 
 #[derive(Clone, Debug)]
 struct State {
-    /// The current layout. Unlike in the stored copy, `synced` is always the current end of the
-    /// log.
+    /// The current layout. Its `synced` field is always the end of the log, whereas the value saved
+    /// in the tables may lag behind.
     layout: Layout,
     summary: Summary,
     /// The position of the last frame.
@@ -272,12 +276,16 @@ impl Log {
         Ok(())
     }
 
-    /// Recycles the frames that became obsolete when a process last replaced its log. These are the
-    /// frames before that process's first live record.
+    /// Recycles space after a process has replaced its log. All frames before that process's first
+    /// live record are recycled.
     ///
-    /// Those frames may still hold live records of other processes. These are moved to the tables,
-    /// as are the records in reserved positions. The closure `fits` receives the number of bytes to
-    /// move. If it returns `false`, nothing is recycled.
+    /// Two kinds of records are still needed, and move to the tables:
+    ///
+    /// * other processes' live records in the recycled frames;
+    /// * the records in reserved positions.
+    ///
+    /// The closure `fits` receives the number of bytes to move. If it returns `false`, nothing is
+    /// recycled.
     pub(super) fn recycle(
         &self,
         database: &Database,
@@ -322,8 +330,8 @@ impl View<'_> {
         &self.state.summary
     }
 
-    /// Calls `visit` with the entries of each frame, until it returns `Break`. Returns the position
-    /// of that frame, or the end of the log if it never does.
+    /// Calls the closure `visit` with the entries of each frame. If the closure returns `Break`,
+    /// stops and returns that frame's position. Otherwise returns the end of the log.
     pub(super) fn visit(
         &self,
         mut visit: impl FnMut(Vec<Entry>) -> Result<ControlFlow<()>, Error>,
@@ -347,9 +355,11 @@ impl View<'_> {
         }
     }
 
-    /// Scans the log for the first frame that holds a live record of the process, if one is
-    /// given. Returns that frame's position, or else the end of the log. Also returns the entries
-    /// that must be moved to the tables before the earlier frames can be discarded.
+    /// Determines which frames can be discarded. Returns:
+    ///
+    /// * The position of the first frame with a live record of the process `until`. This is the end
+    ///   of the log if `until` is `None`, or if there is no such frame.
+    /// * The entries to move to the tables before discarding the frames that precede that position.
     fn live_entries(&self, until: Option<u16>) -> Result<(u64, Vec<Entry>), Error> {
         let summary = self.summary();
         let mut live = Vec::from_iter(summary.entries());
