@@ -60,8 +60,8 @@ pub struct LogTimeouts {
     pub heartbeat: Duration,
     /// The minimum election timeout. The maximum is 1.5 times as long.
     pub election: Duration,
-    /// An extra delay that is added to the election timeout. It keeps a new node from campaigning
-    /// before the members of an existing cluster have had time to reject it.
+    /// An extra delay that is added to a new node's election timeout. If the cluster already
+    /// exists, the delay gives the members time to reject the new node before that node campaigns.
     pub probation: Duration,
 }
 
@@ -76,17 +76,20 @@ impl Default for LogTimeouts {
 }
 
 impl LogTimeouts {
-    /// The number of heartbeat intervals that a leader waits before it steps down for lack of a
-    /// quorum, or aborts a leadership transfer. The intervals add up to twice the minimum election
-    /// timeout, so that late responses do not depose the leader.
+    /// Twice the minimum election timeout, expressed in heartbeat intervals and rounded up.
+    ///
+    /// A leader steps down if no quorum responds for this long. The factor of two allows for late
+    /// responses. A leader also aborts a leadership transfer that takes this long.
     pub fn heartbeats(&self) -> NonZeroU16 {
         let heartbeats = (2 * self.election.as_nanos()).div_ceil(self.heartbeat.as_nanos().max(1));
         let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
         heartbeats.unwrap_or(NonZeroU16::MAX)
     }
 
-    /// The possible durations of a server's timer. `leads` is true for the leader. Other servers
-    /// use the heartbeat timer to measure the minimum election timeout (Raft thesis §4.2.3).
+    /// The possible durations of a server's timer. `leads` is true for the leader.
+    ///
+    /// Only the leader sends heartbeats. On any other server, the heartbeat timer runs for the
+    /// minimum election timeout instead (Raft thesis §4.2.3).
     pub fn of_server(&self, leads: bool, timer: &replicated_log::Timer) -> Durations {
         match timer {
             replicated_log::Timer::Heartbeat if leads => exactly(self.heartbeat),
@@ -117,9 +120,11 @@ impl<M: StateMachine> Timeouts<multi_paxos::State<M>, replicated_log::Timer> for
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct PaxosTimeouts {
-    /// The minimum back-off of a rejected proposer. The maximum is twice as long. Both double with
-    /// each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`] times, so that competing
-    /// proposers eventually leave each other enough time to finish even a slow ballot.
+    /// The minimum back-off of a rejected proposer. The maximum is twice as long.
+    ///
+    /// The back-off doubles with each round after the first, up to [`PaxosTimeouts::DOUBLINGS_MAX`]
+    /// times. A proposer therefore eventually waits long enough for a rival to finish even a slow
+    /// ballot.
     pub campaign: Duration,
     /// The time after which a process repeats a message that may have been lost.
     pub resend: Duration,
@@ -136,7 +141,8 @@ impl Default for PaxosTimeouts {
 
 impl PaxosTimeouts {
     /// The maximum number of times that the back-off doubles. With the default settings, the
-    /// longest back-off outlasts a ballot for a 1 MiB value at [`RATE_MIN`].
+    /// longest back-off lets a rival finish a ballot for a 1 MiB value, even if links are as slow
+    /// as [`RATE_MIN`].
     pub const DOUBLINGS_MAX: u32 = 7;
 
     fn of_round(&self, round: u64, timer: paxos::Timer) -> Durations {
@@ -181,8 +187,8 @@ impl<K: Data, V: Data> Timeouts<registers::State<K, V>, registers::Timer<K>> for
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub struct CommitTimeouts {
-    /// The time allowed for executing a transaction, and again for collecting its votes. The
-    /// two-phase commit coordinator allows twice this time for each.
+    /// The time limit for executing a transaction. Collecting the votes has a separate limit of the
+    /// same length. The two-phase commit coordinator doubles both limits.
     pub deadline: Duration,
     /// The time after which a process repeats a message that may have been lost.
     pub resend: Duration,
@@ -201,9 +207,11 @@ impl Default for CommitTimeouts {
 }
 
 impl CommitTimeouts {
-    /// The possible durations of a ledger timer. `commitment` supplies them for the timers of the
-    /// underlying commit protocol. The coordinator's deadline for executing a transaction is
-    /// extended by the time needed to send the largest set of changes that any one shard receives.
+    /// The possible durations of a ledger timer. Calls `commitment` if the timer belongs to the
+    /// underlying commit protocol.
+    ///
+    /// A large transaction gets more time to execute. The coordinator sends each shard one part of
+    /// the transaction, and extends its deadline by the transmission time of the largest part.
     pub fn of_ledger<T: Any>(
         &self,
         role: Option<&ledger::Role>,
@@ -234,7 +242,7 @@ impl<S> Timeouts<S, two_phase_commit::Timer> for CommitTimeouts {
     fn range(&self, _: &S, timer: &two_phase_commit::Timer) -> Durations {
         use two_phase_commit::Timer::{Deadline, Inquire, Resend};
         exactly(match timer {
-            // The coordinator sets this timer for the work, and restarts it for the votes.
+            // The coordinator uses this timer twice: for execution, and then for voting.
             Deadline(_) => self.deadline.saturating_mul(2),
             Resend(_) | Inquire(_) => self.resend,
         })
@@ -257,7 +265,8 @@ impl<S> Timeouts<S, three_phase_commit::Timer> for CommitTimeouts {
 #[non_exhaustive]
 pub struct ReplicationTimeouts {
     /// The time after which a process repeats a message that may have been lost. In the t-connected
-    /// protocol, it also limits how long a process waits for the central node before responding.
+    /// protocol, a process also waits at most this long for the central node, and then answers its
+    /// client from the local copy.
     pub resend: Duration,
 }
 

@@ -31,15 +31,15 @@ pub struct Repeatable<T> {
 
 impl<T> Repeatable<T> {
     /// Records a request's outcome. Removes and returns the outcomes of the tickets below `oldest`,
-    /// which the process will not resend.
+    /// because the sender will not resend those requests.
     pub(super) fn note(
         &mut self,
         ticket: Ticket,
         oldest: Ticket,
         outcome: T,
     ) -> impl Iterator<Item = T> + use<T> {
-        // The request was pending when it was sent, so a genuine `oldest` cannot exceed `ticket`.
-        // Ignore a forged value, which would make the process's later writes look like duplicates.
+        // Ignore an `oldest` above `ticket`, which would make later writes look like duplicates.
+        // Such a value must be forged, because `ticket` itself was pending when it was sent.
         if oldest <= ticket {
             self.oldest = self.oldest.max(oldest);
         }

@@ -32,9 +32,11 @@ impl<C> Default for Coordinator<C> {
 }
 
 impl<C> Coordinator<C> {
-    /// Registers a request, and returns the caller that must retry later, if any. If a different
-    /// change is in progress, the new caller is turned away and returned. If the same change is in
-    /// progress, the new caller replaces the previous one, which is returned.
+    /// Registers a request, and returns the caller that must retry later, if any.
+    ///
+    /// - If no change is in progress, returns `None`.
+    /// - If a different change is in progress, refuses the request and returns `caller`.
+    /// - If the same change is in progress, `caller` takes it over. Returns the previous caller.
     pub fn on_request(&mut self, rules: &impl Rules, change: Change, caller: C) -> Option<C> {
         match &self.request {
             Some((current, _)) if *current != change && rules.finishes_request() => Some(caller),
@@ -47,9 +49,11 @@ impl<C> Coordinator<C> {
         self.request.as_ref().map(|(_, caller)| caller)
     }
 
-    /// Decides the next action. A leader returns `None` until all earlier updates are committed.
-    /// After each Raft step, call [`Peering::on_applied`] and then this method. If Raft refuses a
-    /// proposal, the next call plans the action again.
+    /// Decides the next action. After each Raft step, call [`Peering::on_applied`] and then this
+    /// method.
+    ///
+    /// On a leader, the method returns `None` until all earlier updates are committed. If Raft
+    /// refuses a proposed update, the next call plans the update again.
     pub fn decide<M: StateMachine>(
         &mut self,
         rules: &impl Rules,

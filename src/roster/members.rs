@@ -52,7 +52,7 @@ pub struct Member {
     pub address: Address,
     /// The id of the only store that the node may run on. `None` until a new member has joined.
     pub disk: Option<Incarnation>,
-    /// The member that this one was added to replace.
+    /// If this member was added as a replacement, the id of the member that it replaces.
     pub replaces: Option<ProcessId>,
 }
 
@@ -100,7 +100,8 @@ impl Roster {
         }
     }
 
-    /// Reads the latest roster from `store`. Returns `None` if it has none beyond the initial one.
+    /// Reads the latest roster from `store`. Returns `None` if the store has no roster, or only the
+    /// initial roster.
     ///
     /// # Errors
     ///

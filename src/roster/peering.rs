@@ -39,9 +39,9 @@ pub enum Rejection {
 pub struct Route {
     /// The other end.
     pub peer: ProcessId,
-    /// The address of the other end.
+    /// The peer's address.
     pub peer_address: Option<Address>,
-    /// The address of this end.
+    /// This node's address.
     pub own_address: Option<Address>,
 }
 
@@ -91,13 +91,14 @@ impl Peering {
         &self.roster
     }
 
-    /// The pending relocation, if any. It is cleared once the node learns that it is committed.
+    /// The pending relocation, if any. The node clears it on learning that the new addresses are
+    /// committed.
     pub fn relocation(&self) -> Option<&Relocation> {
         self.relocation.as_ref()
     }
 
-    /// The address that the node listens on at startup. `in_files` is the roster from the roster
-    /// file, or from the cluster file if there is no roster file.
+    /// The address that the node listens on at startup. The caller reads `in_files` from the roster
+    /// file if one exists, and otherwise from the cluster file.
     pub fn address_at_start<'a>(
         &'a self,
         rules: &impl Rules,
@@ -109,9 +110,9 @@ impl Peering {
         in_files.or(self.roster.address(self.me))
     }
 
-    /// At startup, adopts the roster `found` if it is newer and gives this node a different
-    /// address. Peers that also missed the address change can then learn of it from this node's
-    /// greeting.
+    /// At startup, applies an address change that this node missed. Adopts the roster `found` if
+    /// that roster is newer, and lists this node with the same disk but a different address. The
+    /// node's greetings then carry the new address to its peers.
     ///
     /// Does nothing during a relocation, because the roster file may then contain uncommitted
     /// addresses.
@@ -181,10 +182,12 @@ impl Peering {
 
     /// The route for a new connection with `peer`, according to the current roster.
     ///
-    /// The dialling node records the route before it dials. After the greetings, it sends messages
-    /// only if the route is [still valid](Self::keeps). The listening node records the route when
-    /// it sends its greeting, and treats the connection as open only once a message arrives. Both
-    /// ends therefore agree on the address that was dialled.
+    /// Two rules make both ends agree on the address that was dialled:
+    ///
+    /// - The dialling node records the route before it dials. After the greetings, it sends
+    ///   messages only if the route is [still valid](Self::keeps).
+    /// - The listening node records the route when it sends its greeting. It treats the connection
+    ///   as open only once a message arrives.
     pub fn route(&self, peer: ProcessId) -> Route {
         Route {
             peer,

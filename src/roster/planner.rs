@@ -126,7 +126,8 @@ impl<R: Rules> Planner<'_, R> {
         let staying = membership.voters.without(leaving);
         let next = staying.either(only(node));
         self.check_programs(staying)?;
-        // Count the new learner as up, because it becomes a voter only once it is up.
+        // The new learner may not be running yet. Count it as up anyway, because the leader will
+        // not promote it while it is down.
         self.check_quorum(next, self.conditions.up.either(only(node)))?;
         let learner = Member {
             address,
@@ -156,7 +157,7 @@ impl<R: Rules> Planner<'_, R> {
         self.check_programs(next)?;
         self.check_quorum(next, self.conditions.up)?;
         Ok(match self.roster.version {
-            // The addresses are only in the cluster file so far, so copy them into the log first.
+            // At version 0, only the cluster file has the addresses. Copy them into the log first.
             0 => self.record(node, member.clone()),
             _ => self.change_to(next),
         })
@@ -184,8 +185,8 @@ impl<R: Rules> Planner<'_, R> {
         if membership.servers() == only(node) && self.conditions.has_fixed_listener {
             return true;
         }
-        // Count learners that have not joined yet as up, because their votes are needed only after
-        // the leader has reached and promoted them.
+        // If a learner has not joined yet, count it as up. No quorum needs its vote until the
+        // leader has reached and promoted it.
         let learners = membership.learners().iter();
         let unjoined = learners.filter(|it| self.roster.disk(*it).is_none());
         let remaining = self.conditions.up.without(only(node));

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::{Address, Roster};
 use crate::protocol::ProcessId;
 
-/// New addresses that an operator has given to each stopped node. They override the addresses in
-/// the node's roster until a leader has committed them, in one update.
+/// New addresses for members of a stopped cluster. An operator gives the list to each node. The
+/// list overrides the node's roster until a leader commits all the new addresses in one update.
 #[derive(Clone, Debug, Eq, Hash, PartialEq, Serialize, Deserialize)]
 pub struct Relocation {
     /// The addresses before the move, as far as this node knew them.
@@ -23,9 +23,12 @@ impl Relocation {
         Self { from, to }
     }
 
-    /// Whether the committed `roster` predates this relocation, that is, it is the initial roster
-    /// or still has some member's old address. An address that is neither the old nor the new one
-    /// is assumed to come from a later change.
+    /// Whether the committed `roster` predates this relocation. The initial roster always does. Any
+    /// other roster does if a relocated member still has its old address there.
+    ///
+    /// If a member has neither its old nor its new address, the member is assumed to have moved
+    /// again after the relocation. If its old address is unknown, every address but the new one
+    /// counts as old.
     pub fn is_pending(&self, roster: &Roster) -> bool {
         let has_stayed = |(node, to): (&ProcessId, &Address)| {
             let now = roster.member(*node).map(|member| &member.address);

@@ -36,7 +36,8 @@ pub enum Change {
         /// Its new address.
         address: Address,
     },
-    /// Permanently registers a new member's store. The member must not run until it has joined.
+    /// Permanently registers a new member's store. The member must not start until this change is
+    /// committed.
     Join {
         /// The learner that is joining.
         node: ProcessId,

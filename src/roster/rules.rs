@@ -10,22 +10,27 @@ use crate::raft::{Configuration, Membership};
 /// plant bugs that the model checker must detect.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// A node may start on `disk` unless the roster file lists a different disk for it. A founding
-    /// node on an empty disk could otherwise start a second cluster.
+    /// A node refuses to start if the roster file lists a disk for the node other than `disk`.
+    /// Without this rule, a founding node could restart on an empty disk and found a second
+    /// cluster.
     fn starts(&self, in_file: Option<&Incarnation>, disk: Option<&Incarnation>) -> bool {
         in_file.is_none() || in_file == disk
     }
 
-    /// Whether a starting node takes its address from its store instead of its roster or cluster
-    /// file, given the roster version in each. The file wins only if it is newer, which can happen
-    /// if the node's address changed while the node was down.
+    /// Whether a starting node takes its address from its store instead of a file (the roster file
+    /// or the cluster file). Both arguments are roster versions.
+    ///
+    /// The node uses the file only if the file is newer. That can happen if the node's address
+    /// changed while the node was down.
     fn prefers_store(&self, stored: u64, in_files: u64) -> bool {
         stored >= in_files
     }
 
-    /// Whether a node stops when a peer has recorded a different disk for it. The node stops if
-    /// it has no evidence that its own disk is the original: the roster has never changed, and the
-    /// node is either new or the only founding member.
+    /// Whether a node stops when a peer expects it to have a different disk. The node stops if it
+    /// has no evidence that its own disk is the original. That is the case if both conditions hold:
+    ///
+    /// - The roster has never changed.
+    /// - The node is new, or is the only founding member.
     fn yields(&self, roster: &Roster, is_new: bool) -> bool {
         roster.version == 0 && (is_new || roster.first.len() == 1)
     }
@@ -36,14 +41,15 @@ pub trait Rules: Send + Sync {
         (own.iter()).all(|(node, disk)| other.get(node).is_none_or(|it| it == disk))
     }
 
-    /// A node adopts the roster in a peer's greeting if it has a higher version. Otherwise a member
-    /// that has missed changes might not know the leader, and could not communicate with it.
+    /// A node adopts a peer's roster if that roster is newer than its own. Without this rule, a
+    /// node that has missed changes might not know the current leader, and so could not communicate
+    /// with the leader.
     fn adopts(&self, known: u64, greeted: u64) -> bool {
         greeted > known
     }
 
-    /// A node connects to every member that has joined. This includes a voter whose replacement has
-    /// taken over its address, because the old voter counts towards quorums until it is removed.
+    /// A node connects to every member that has joined. It even dials a voter that has given up its
+    /// address to a replacement, because that voter counts towards quorums until its removal.
     fn dials(&self, roster: &Roster, peer: ProcessId) -> bool {
         roster.member(peer).is_some_and(|it| it.disk.is_some())
     }
@@ -60,7 +66,8 @@ pub trait Rules: Send + Sync {
         made == now
     }
 
-    /// A peer counts as up only if there are connections in both directions, to current addresses.
+    /// A peer counts as up only if it is connected in both directions. A connection to an outdated
+    /// address does not count.
     fn is_up(&self, has_outbound: bool, has_inbound: bool) -> bool {
         has_outbound && has_inbound
     }
@@ -77,9 +84,9 @@ pub trait Rules: Send + Sync {
         is_majority(voters, up)
     }
 
-    /// A member's address may change only if the cluster could correct a wrong address without that
-    /// member. `remaining` holds the other available members, and must include a majority of both
-    /// the old and the new voters.
+    /// A member's address may change only if the other members form a quorum, so that they can
+    /// correct a wrong address. `remaining` holds the other available members. It must include a
+    /// majority of the old voters and a majority of the new voters.
     fn may_move(&self, membership: Membership, remaining: ProcessSet) -> bool {
         is_majority(membership.voters, remaining) && is_majority(membership.next, remaining)
     }

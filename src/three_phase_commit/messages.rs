@@ -7,8 +7,18 @@ use serde::{Deserialize, Serialize};
 use super::{Decision, Standing, TransactionId, Vote};
 use crate::protocol::ProcessId;
 
-/// A message between processes. Bernstein, Hadzilacos and Goodman call these VOTE-REQ, YES and NO,
-/// PRE-COMMIT, ACK, COMMIT and ABORT, UR-ELECTED, STATE-REQ, and the report of a process's state.
+/// A message between processes.
+///
+/// | variant | name in Bernstein, Hadzilacos, Goodman 1987 |
+/// | --- | --- |
+/// | `Prepare` | VOTE-REQ |
+/// | `Vote` | YES, NO |
+/// | `PreCommit` | PRE-COMMIT |
+/// | `Acknowledge` | ACK |
+/// | `Decision` | COMMIT, ABORT |
+/// | `Elected` | UR-ELECTED |
+/// | `StateRequest` | STATE-REQ |
+/// | `StateReport` | state report |
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
     /// The coordinator asks a participant to vote.
@@ -42,8 +52,10 @@ pub enum Message {
         /// The outcome.
         decision: Decision,
     },
-    /// Asks the receiver to take over as coordinator, because the sender considers all processes
-    /// with lower ids to have failed. A waiting participant also sends it to poll its coordinator.
+    /// Asks the receiver to take over as coordinator. The sender suspects every process with a
+    /// lower id than the receiver.
+    ///
+    /// A waiting participant also sends this message to ask its coordinator for the outcome.
     Elected {
         /// The transaction.
         transaction: TransactionId,

@@ -268,18 +268,22 @@ impl<R: Rules> TransactionStep<'_, R> {
         self.send_all(informed, &decided(transaction, decision));
     }
 
-    /// Forces the decision to disk and outputs it, without sending messages. If a crash could erase
-    /// an abort, the participant might redo the work and vote Yes on a delayed Prepare.
+    /// Forces the decision to disk and outputs it, without sending messages.
+    ///
+    /// Even an abort is forced. If a crash erased the abort, the participant might redo the work
+    /// and vote Yes on a delayed Prepare.
     pub(super) fn settle(&mut self, decision: Decision) {
         self.persist(record(self.state.id, decision));
         self.finish(decision);
     }
 
-    /// Adopts the outcome that another process reports. An abort need not be forced to disk: if a
-    /// crash loses it, a prepared process inquires again, and any other forgets the transaction.
+    /// Adopts the outcome that another process reports.
+    ///
+    /// An abort need not be forced to disk. After a crash, a prepared process asks for the outcome
+    /// again, and an unprepared process forgets the transaction.
     fn on_decision(&mut self, decision: Decision) {
         let standing = self.state.standing();
-        // No other process can have decided before the coordinator requests votes.
+        // Ignore the message: no other process can decide before the coordinator requests votes.
         if self.me == COORDINATOR && standing == Standing::Working {
             return;
         }
@@ -299,7 +303,7 @@ impl<R: Rules> TransactionStep<'_, R> {
                 self.finish(decision);
             }
             // Ignore decisions on finished or unknown transactions. Also ignore a Commit if this
-            // process has not voted Yes, because no correct process sends one in that case.
+            // process has not voted Yes, because no correct process commits without that vote.
             _ => {}
         }
     }

@@ -49,8 +49,8 @@ pub trait Rules: Send + Sync {
         Decision::Abort
     }
 
-    /// Whether a coordinator commits. All other operational processes must have acknowledged
-    /// PreCommit. It does not wait for failed processes (§7.5, step 5, and TR4).
+    /// Whether a coordinator commits. The coordinator waits until all other operational processes
+    /// have acknowledged PreCommit. It does not wait for failed processes (§7.5, step 5, and TR4).
     fn commits(&self, acknowledged: usize, operational: usize) -> bool {
         acknowledged == operational
     }
@@ -62,10 +62,11 @@ pub trait Rules: Send + Sync {
         None
     }
 
-    /// Whether a process obeys a coordinator's request. `has_failed` is true if the process
-    /// considers that coordinator to have failed. Coordinators take over in order of their ids, so
-    /// a process treats all predecessors of its current coordinator as failed (§7.5, the
-    /// termination protocol).
+    /// Whether a process obeys a coordinator's request. The process obeys unless it considers the
+    /// sender to have failed (`has_failed`).
+    ///
+    /// Coordinators take over in order of their ids. For example, a process that follows
+    /// coordinator 2 treats 0 and 1 as failed (§7.5, the termination protocol).
     fn follows(&self, has_failed: bool) -> bool {
         !has_failed
     }

@@ -64,7 +64,7 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
     }
 
-    /// Takes over as coordinator, because `from` suspects all processes with ids below this one's.
+    /// Takes over as coordinator. The sender suspects every process with a lower id than `self.me`.
     pub(super) fn on_elected(&mut self, from: ProcessId) {
         match self.state.progress() {
             Some(Progress::Undecided(undecided)) => {
@@ -105,9 +105,9 @@ impl<R: Rules> TransactionStep<'_, R> {
         }
         match self.state.standing() {
             Standing::Recovering => return,
-            // A participant that has not voted aborts, and reports the abort. The original
-            // coordinator ignores the request, because it never requested votes on this
-            // transaction.
+            // This process has neither voted nor requested votes. If it is the original
+            // coordinator, it ignores the request. If it is a participant, it aborts and reports
+            // the abort.
             Standing::Unknown | Standing::Working if self.me == COORDINATOR => return,
             Standing::Unknown | Standing::Working => self.settle(Decision::Abort),
             Standing::Uncertain
@@ -207,7 +207,8 @@ impl<R: Rules> TransactionStep<'_, R> {
             return;
         };
         let message = match undecided.round {
-            // A participant polls its coordinator, which responds with the outcome once decided.
+            // A participant polls its coordinator. If the coordinator has decided, it responds with
+            // the outcome.
             None => Message::Elected { transaction },
             Some(Round::Reports { .. }) => Message::StateRequest { transaction },
             Some(Round::Acknowledgements { .. }) => Message::PreCommit { transaction },

@@ -270,7 +270,7 @@ impl<R: Rules> CoordinatorStep<'_, R> {
         }
     }
 
-    /// Sends the outcome to a participant that asked for it, unless it is still undecided.
+    /// Answers a participant's inquiry with the outcome, unless the transaction is still undecided.
     fn on_inquire(&mut self, from: ProcessId, transaction: TransactionId) {
         let phase = self.state.phase(transaction);
         if let Some(decision) = self.protocol.rules.answer(phase) {

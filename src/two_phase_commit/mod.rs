@@ -31,11 +31,13 @@
 //!   is durable. A participant votes No on a transaction that it does not know. It forces that
 //!   abort, so that redoing the work cannot turn the vote into a Yes.
 //! - **A finished transaction is never prepared again**, even if a Prepare arrives late. Each
-//!   Prepare carries a *watermark*. The coordinator has decided every transaction below the
-//!   watermark, and needs no more acknowledgements of them from this participant. The participant
-//!   *retires* those transactions with one record: it forgets their outcomes, and refuses every
-//!   unknown transaction below the watermark. Under cooperative termination, the watermark also
-//!   waits for the other participants' acknowledgements ([`Rules::keeps_for_peers`]).
+//!   Prepare carries a transaction id called the *watermark*. With one record, the participant
+//!   *retires* the transactions below the watermark: it forgets their outcomes, and refuses every
+//!   unknown transaction in that range.
+//!
+//!   The watermark passes a transaction only after the coordinator has decided it. A commit must
+//!   also have been acknowledged by the receiving participant or, under cooperative termination, by
+//!   all participants ([`Rules::keeps_for_peers`]).
 //! - **An id is never reused.** It consists of the coordinator's *epoch* and a sequence number. The
 //!   coordinator forces a new epoch at each start, before it reveals any id from that epoch.
 //!
@@ -122,7 +124,8 @@ impl Message {
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 #[permute(no_ids)]
 pub enum Timer {
-    /// The coordinator's deadline for the application's commit request. It restarts for the votes.
+    /// The coordinator's deadline for the application's commit request. When that request arrives,
+    /// the coordinator restarts the timer as the deadline for the votes.
     Deadline(TransactionId),
     /// The coordinator resends Commit to the participants that have not acknowledged it.
     Resend(TransactionId),
@@ -176,8 +179,8 @@ impl<R: Rules> TwoPhaseCommit<R> {
     /// Sets whether a participant in doubt also asks the other participants for the outcome
     /// (cooperative termination; Bernstein, Hadzilacos, Goodman 1987, §7.4).
     ///
-    /// All processes must have the same setting. Turn it off only while no participant is in doubt,
-    /// because without it participants do not [keep outcomes](Rules::keeps_for_peers) for each
+    /// All processes must have the same setting. Turn the setting off only while no participant is
+    /// in doubt, because participants then stop [keeping outcomes](Rules::keeps_for_peers) for each
     /// other.
     #[must_use]
     pub fn cooperative(self, cooperative: bool) -> Self {
@@ -198,7 +201,8 @@ impl<R: Rules> TwoPhaseCommit<R> {
 }
 
 impl State {
-    /// The transaction whose timer the input may change, if there is exactly one.
+    /// The transaction whose timer the input may change. `None` if the input may affect several
+    /// transactions, or affects none.
     fn transaction<R: Rules>(&self, input: &Input<TwoPhaseCommit<R>>) -> Option<TransactionId> {
         match (input, self) {
             (Input::Receive { message, .. }, _) => Some(message.transaction()),

@@ -221,14 +221,15 @@ impl<R: Rules> ParticipantStep<'_, R> {
             (Decision::Commit, Standing::Committed | Standing::Retired) => {
                 self.send(COORDINATOR, Message::Acknowledge { transaction });
             }
-            // The record need not be forced. If a crash loses it, a prepared participant inquires
-            // and learns of the abort again, and an unprepared one forgets the transaction.
+            // The record need not be forced, because losing it is harmless. After a crash, a
+            // prepared participant asks for the outcome again, and an unprepared participant
+            // forgets the transaction.
             (Decision::Abort, Standing::Prepared | Standing::Working) => {
                 self.append(Record::Aborted { transaction });
                 self.finish(transaction, decision);
             }
             // Ignore an Abort if there is nothing to abort. Ignore a Commit if this participant has
-            // not voted Yes, because no correct coordinator sends one in that case.
+            // not voted Yes, because a correct coordinator cannot commit without that vote.
             (
                 Decision::Abort,
                 Standing::Unknown | Standing::Retired | Standing::Committed | Standing::Aborted,
@@ -254,9 +255,8 @@ impl<R: Rules> ParticipantStep<'_, R> {
     /// has not voted yet, it first aborts and forces the abort to disk.
     fn on_peer_inquire(&mut self, peer: ProcessId, transaction: TransactionId) {
         let standing = self.standing(transaction);
-        // The peer may have prepared before cooperative termination was turned off. Since then,
-        // this participant may have forgotten a commit that the peer awaits, so it must not presume
-        // abort.
+        // Without cooperative termination, do not report a forgotten transaction as aborted: it may
+        // have committed. The peer may have prepared before the setting was turned off.
         if standing == Standing::Retired && !self.protocol.cooperative {
             return;
         }

@@ -60,20 +60,22 @@ pub trait Rules: Send + Sync {
         unacknowledged == 0
     }
 
-    /// The unilateral decision of a participant in doubt after a timeout. The default is `None` for
-    /// any number of peers, because the coordinator may have decided either way (Bernstein,
-    /// Hadzilacos, Goodman 1987, §7.4: the uncertainty period).
+    /// The decision that a participant in doubt makes on its own after a timeout. The default is
+    /// always `None`: the participant must wait, because the coordinator may have decided either
+    /// way (Bernstein, Hadzilacos, Goodman 1987, §7.4: the uncertainty period).
     fn in_doubt(&self, peers: usize) -> Option<Decision> {
         let _ = peers;
         None
     }
 
-    /// A participant's response to a peer in doubt, or `None` if it is in doubt too (Bernstein,
+    /// A participant's response to a peer in doubt, or `None` if both are in doubt (Bernstein,
     /// Hadzilacos, Goodman 1987, §7.4, cooperative termination).
     ///
-    /// A participant that has not voted aborts, and reports the abort. It also reports Abort for a
-    /// retired (forgotten) transaction. That is safe because a commit is retired only after every
-    /// participant has acknowledged it, so no peer can still be in doubt about it.
+    /// If the participant has not voted, it aborts and reports Abort.
+    ///
+    /// The participant also reports Abort for a retired (forgotten) transaction. That is safe even
+    /// if the transaction committed. A commit is retired only after every participant has
+    /// acknowledged it, so no peer can still be in doubt.
     fn answer_peer(&self, standing: Standing) -> Option<Decision> {
         match standing {
             Standing::Committed => Some(Decision::Commit),
@@ -84,16 +86,18 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// Whether a participant must remember a commit until all other participants have acknowledged
-    /// it too. Cooperative termination requires this, because [`Rules::answer_peer`] reports a
-    /// forgotten transaction as aborted. Without cooperative termination, participants do not wait,
-    /// so that one crashed participant cannot stop the others from forgetting old outcomes.
+    /// Whether a participant must remember a commit until all participants have acknowledged it.
+    ///
+    /// - With cooperative termination, it must. A peer may still ask for the outcome, and
+    ///   [`Rules::answer_peer`] would report a forgotten commit as an abort.
+    /// - Without cooperative termination, it need not. A crashed participant then cannot stop the
+    ///   others from forgetting old outcomes.
     fn keeps_for_peers(&self, is_cooperative: bool) -> bool {
         is_cooperative
     }
 
-    /// Whether a participant permanently refuses an unknown transaction, because it may have
-    /// forgotten the outcome.
+    /// Whether a participant permanently refuses an unknown transaction. The participant refuses
+    /// ids below its watermark, because it may have finished and forgotten those transactions.
     fn retired(&self, transaction: TransactionId, watermark: TransactionId) -> bool {
         transaction < watermark
     }

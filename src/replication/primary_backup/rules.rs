@@ -21,16 +21,19 @@ pub trait Rules: Send + Sync {
         number <= everywhere
     }
 
-    /// Whether a backup applies the write with this `number`. `held` is the backup's latest write,
-    /// and `after` is the write that the primary names as a prerequisite. The backup must have
-    /// reached the prerequisite, but not yet the new write.
+    /// Whether a backup applies the write with this `number`. The backup has the writes up to
+    /// `held`, and the primary requires it to have those up to `after`. The backup applies the
+    /// write unless a required write is missing or the write is a duplicate.
     fn applies(&self, held: u64, after: u64, number: u64) -> bool {
         after <= held && held < number
     }
 
-    /// Whether a backup may answer reads. Its latest write, `held`, must have reached `newest`, the
-    /// latest that it knows the primary to have. A backup skips overwritten writes while it catches
-    /// up, so it may pass through states that the primary never had.
+    /// Whether a backup may answer reads. The backup must first catch up with the primary. While
+    /// catching up, it skips overwritten writes, and so may pass through states that the primary
+    /// never had.
+    ///
+    /// `held` is the backup's latest write. `newest` is the primary's latest write, as far as the
+    /// backup knows.
     fn may_answer(&self, held: u64, newest: u64) -> bool {
         held >= newest
     }

@@ -1,9 +1,13 @@
-//! Hinted handoff (DeCandia et al. 2007, section 4.6; here the coordinator itself keeps the hint).
+//! Hinted handoff (DeCandia et al. 2007, section 4.6).
 //!
 //! After an operation completes, its coordinator keeps the version as a *hint*, and resends it
 //! until all replicas hold it. The replicas therefore converge without a further read or write.
-//! Only the coordinator has the hint, so the hint is lost if the coordinator fails permanently, or
-//! crashes before its own copy is durable. A restart restores only the hints for its own writes.
+//!
+//! Unlike in Dynamo, only the coordinator keeps the hint. The hint is lost in each of these cases:
+//!
+//! - The coordinator fails permanently.
+//! - The coordinator crashes before its own copy of the version is durable.
+//! - The coordinator restarts, and another process wrote the version.
 
 use alloc::collections::BTreeMap;
 
@@ -74,7 +78,8 @@ impl<K: Clone + Ord, V> Hints<K, V> {
         }
     }
 
-    /// Marks a hint as acknowledged by `replica`, and drops it once no replica lacks its version.
+    /// Marks a hint as acknowledged by `replica`. Drops the hint once all replicas have the
+    /// version.
     fn remove(&mut self, replica: ProcessId, ticket: Ticket) {
         let key = self.by_replica.remove(&(replica, ticket));
         if let Some(key) = key

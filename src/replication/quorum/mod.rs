@@ -253,8 +253,8 @@ impl<K: Data, V: Data, R: Rules> QuorumRegisters<K, V, R> {
 #[derive(Clone, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct State<K, V> {
-    /// The latest stored version of each register. With [`Tags::Clock`], a coordinator without a
-    /// replica also stores its own writes here.
+    /// The latest stored version of each register. A process that is not a replica uses this map
+    /// only with [`Tags::Clock`], to store its own writes.
     pub versions: BTreeMap<K, Version<V>>,
     /// The unfinished operations that this process coordinates, by ticket.
     pub pending: BTreeMap<Ticket, Pending<K, V>>,

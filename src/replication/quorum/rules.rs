@@ -27,23 +27,27 @@ pub trait Rules: Send + Sync {
         answered.len() >= usize::from(size)
     }
 
-    /// Whether a read writes back the version that it returns, so that no later read returns an
-    /// older one (Attiya, Bar-Noy, Dolev 1995). This is unnecessary if `holders`, the replicas
-    /// known to have the version, already form a write quorum.
+    /// Whether a read writes back the version that it returns. The write-back keeps later reads
+    /// from returning an older version (Attiya, Bar-Noy, Dolev 1995).
+    ///
+    /// `holders` are the replicas known to have the version. If they already form a write quorum,
+    /// the read skips the write-back.
     fn writes_back(&self, holders: ProcessSet, write_quorum: u16) -> bool {
         holders.len() < usize::from(write_quorum)
     }
 
-    /// Whether an acknowledgement clears a hint. Their tickets, `acknowledged` and `hinted`, must
-    /// be equal, because a delayed acknowledgement of an earlier request refers to an older
-    /// version.
+    /// Whether an acknowledgement clears a hint. The acknowledgement must carry the hint's ticket.
+    /// A delayed acknowledgement of an earlier request does not count, because it confirms only an
+    /// older version.
     fn clears_hint(&self, hinted: Ticket, acknowledged: Ticket) -> bool {
         hinted == acknowledged
     }
 
-    /// Whether a restarted process recreates the hint for the stored version with this tag. A crash
-    /// erases all hints, so the process recreates them for the writes that it coordinated. Dynamo
-    /// instead keeps hints on disk (DeCandia et al. 2007, section 4.6).
+    /// Whether a restarted process recreates the hint for the stored version with this tag. The
+    /// process does so if it coordinated the write.
+    ///
+    /// Hints must be recreated because they are kept only in memory. Dynamo keeps its hints on disk
+    /// (DeCandia et al. 2007, section 4.6).
     fn hands_off_again(&self, me: ProcessId, tag: Tag) -> bool {
         tag.writer == me
     }

@@ -26,10 +26,12 @@ pub trait Rules: Send + Sync {
         offered > held
     }
 
-    /// Whether an OR-set merge keeps an addition that only one replica holds. If the other replica
-    /// has observed the addition (`has_known`), it must have removed it. This rule needs no
-    /// tombstones (A. Bieniusa et al.: *An Optimized Conflict-free Replicated Set*, INRIA 8083,
-    /// 2012).
+    /// Whether an OR-set merge keeps an addition that only one replica holds. `has_known` is true
+    /// if the other replica has observed the addition. That replica must then have removed the
+    /// element, so the merge drops the addition.
+    ///
+    /// This rule needs no tombstones (A. Bieniusa et al.: *An Optimized Conflict-free Replicated
+    /// Set*, INRIA 8083, 2012).
     fn keeps(&self, has_known: bool) -> bool {
         !has_known
     }

@@ -152,8 +152,8 @@ pub struct State<K, V> {
     pub copies: BTreeMap<K, Copy<V>>,
     /// The pending requests, by ticket. A read maps to its register, and a write maps to `None`.
     pub pending: BTreeMap<Ticket, Option<K>>,
-    /// At the centre, the registers whose latest version a process has not acknowledged. Elsewhere,
-    /// the registers with a local write that the centre has not confirmed.
+    /// The registers to resend. The centre resends its latest version to each process that has not
+    /// acknowledged it. Every other process resends its unconfirmed writes to the centre.
     pub behind: Behind<K>,
     /// The limit on the write numbers accepted from other processes.
     pub number_limit: NumberLimit,
@@ -173,7 +173,7 @@ impl<K, V> State<K, V> {
 pub enum Message<K, V> {
     /// A process submits its unconfirmed write, if any, and asks the centre for the latest version.
     Ask {
-        /// The ticket of the waiting client request, or `None` if this only resends a write.
+        /// The ticket of the waiting client request, or `None` if the message only resends a write.
         ticket: Option<Ticket>,
         /// The register.
         key: K,
@@ -389,8 +389,8 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         self.send_all(others.filter(|other| *other != writer), &version);
     }
 
-    /// Handles `Ask` at the centre. Applies the enclosed write if it is new, and responds with the
-    /// latest version unless the message only repeats an old write.
+    /// Handles `Ask` at the centre. Applies the enclosed write if it is new. Responds with the
+    /// latest version if the write was new or a client is waiting.
     fn on_ask(&mut self, from: ProcessId, ticket: Option<Ticket>, key: K, own: Option<Write<V>>) {
         let applied = self.copy(&key).version.includes.number(from);
         let limit = &mut self.state.number_limit;
@@ -418,9 +418,11 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
         }
     }
 
-    /// Handles a version from the centre. Ignores a response to a request that is no longer
-    /// pending, so that the model checker can discard such messages. No version is lost this way,
-    /// because the centre resends its latest version until it is acknowledged.
+    /// Handles a version from the centre.
+    ///
+    /// A response is ignored if its request is no longer pending. This lets the model checker
+    /// discard late responses. The process still catches up, because the centre keeps resending an
+    /// unacknowledged version.
     fn on_version(&mut self, ticket: Option<Ticket>, key: K, version: Version<V>) {
         let is_late = ticket.is_some_and(|ticket| !self.state.pending.contains_key(&ticket));
         let mut copy = self.copy(&key);
@@ -454,7 +456,7 @@ impl<K: Data, V: Data, R: Rules> RegistersStep<'_, K, V, R> {
     /// Stops resending a register to the sender if it has acknowledged the latest version.
     fn on_acknowledge(&mut self, from: ProcessId, key: &K, includes: &VectorClock) {
         let newest = self.copy(key).version.includes;
-        // Ignore a forged acknowledgement, which includes writes that the centre never applied.
+        // Ignore an acknowledgement of writes that the centre never applied. It must be forged.
         let is_possible = newest.includes(includes);
         if is_possible && !self.protocol.rules.is_newer(includes, &newest) {
             self.state.behind.remove(from, key);

@@ -14,15 +14,17 @@ pub trait Rules: Send + Sync {
         number > applied
     }
 
-    /// Whether `version` is newer than the stored version, `held`. It is if it includes a write
-    /// that the stored version lacks.
+    /// Whether `version` is newer than the stored version, `held`. A version is newer if it
+    /// includes a write that `held` lacks.
     fn is_newer(&self, held: &VectorClock, version: &VectorClock) -> bool {
         !held.includes(version)
     }
 
-    /// Whether a version confirms a process's write with this `number`. `included` is the number of
-    /// the process's latest write in that version. Until the write is confirmed, the process keeps
-    /// resending it, and uses its value to answer reads that time out.
+    /// Whether a version from the centre confirms this process's write `number`. The version
+    /// includes the process's writes up to `included`.
+    ///
+    /// The process keeps resending an unconfirmed write. If a read times out meanwhile, the read
+    /// returns the unconfirmed value.
     fn is_included(&self, number: u64, included: u64) -> bool {
         number <= included
     }
