@@ -23,7 +23,8 @@ pub(crate) fn has_time(deadline: Instant) -> bool {
 /// The ways in which an attempt can fail, ordered from least to most informative.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Clue {
-    /// The node is down. This explains little, because a cluster tolerates node failures.
+    /// The node is down. This is seldom why the request failed, because a cluster tolerates node
+    /// failures.
     Unreachable,
     /// The node is up, but has not answered or is not the leader.
     Unanswered,
@@ -33,8 +34,8 @@ pub(crate) enum Clue {
     Denied,
 }
 
-/// The latest failure at each node. A client tries the nodes in turn, so its last attempt often
-/// does not show why the request failed.
+/// The latest failure at each node, from which the client picks the most informative one to report.
+/// The last attempt alone can mislead: it may just have gone to a node that is down.
 #[derive(Debug, Default)]
 pub(crate) struct Failures(Vec<(ProcessId, Clue, String)>);
 
@@ -49,9 +50,8 @@ impl Failures {
         (self.0.iter()).any(|(other, clue, _)| *other == node && *clue == Clue::Denied)
     }
 
-    /// Whether at least one node has denied the request, and every other node has denied it or is
-    /// down. One denial is not enough, because its cause may be that node's own expired
-    /// certificate.
+    /// Whether at least one node is reachable, and every reachable node has denied the request. A
+    /// denial by only some nodes is inconclusive, because their own certificates may have expired.
     pub(crate) fn is_denied_by_all(&self, nodes: usize) -> bool {
         let count = |clue| self.0.iter().filter(|(_, its, _)| *its == clue).count();
         let denied = count(Clue::Denied);
@@ -72,8 +72,8 @@ impl Failures {
 /// How long a client waits for one response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wait {
-    /// When the attempt times out. This is extended for a large request, and while a large response
-    /// is arriving.
+    /// When the attempt times out. The client waits longer if the request is large, or if a large
+    /// response is still arriving.
     pub(crate) until: Instant,
     /// The hard deadline, which is never extended.
     pub(crate) deadline: Instant,

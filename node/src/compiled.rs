@@ -1,4 +1,4 @@
-//! Futures whose code is compiled in this package.
+//! Boxed futures, which keep dependent crates from recompiling this crate's async code.
 
 use std::pin::Pin;
 

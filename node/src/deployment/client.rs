@@ -57,8 +57,9 @@ impl<P: Protocol> Client<P> {
     }
 
     /// Measures throughput in a closed loop: each client sends its next request as soon as the
-    /// previous one is answered. `request` maps a sequence number, starting at 0, to a node and the
-    /// request for that node. The clients share one thread, and one connection to each node.
+    /// previous one is answered. The clients share one thread, and one connection to each node.
+    ///
+    /// `request(n)` returns the target node and the `n`th request, counting from 0.
     ///
     /// Each client sends at least one request, and stops sending once `duration` has elapsed.
     ///
@@ -95,9 +96,11 @@ impl<P: Protocol> Client<P> {
         })
     }
 
-    /// Runs a future to completion. The event loop does not run between calls, so this first yields
-    /// twice to detect connections that have closed meanwhile: once to poll the sockets, and once
-    /// to run the connections' tasks.
+    /// Runs a future to completion.
+    ///
+    /// Connections can close unnoticed between calls, while the event loop is not running. To
+    /// detect that, this method yields twice before it starts the future. The first yield polls the
+    /// sockets, and the second runs the connections' tasks.
     fn block_on<F: Future>(&self, future: F) -> F::Output {
         self.event_loop.block_on(async {
             yield_now().await;

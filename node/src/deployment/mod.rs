@@ -1,7 +1,7 @@
 //! Runs any [`Protocol`] as a cluster of durable nodes, with a ready-made service and client.
 //!
-//! A [`Deployment`] describes the cluster. Its methods block, so a program needs no async runtime,
-//! and must not call them from within one. `docs/your-own/tutorial.md` has a complete example.
+//! A [`Deployment`] describes the cluster. A program needs no async runtime to use it. Its methods
+//! block, so do not call them from async code. `docs/your-own/tutorial.md` has a complete example.
 //!
 //! Each node runs one process of the protocol. When a client sends a [`Protocol::Request`], the
 //! node submits it to that process, and responds with the next output that answers it. For
@@ -10,9 +10,9 @@
 //!
 //! # Stores
 //!
-//! [`Deployment::create`] creates the stores of all nodes at once, and [`Deployment::start`] never
-//! creates a store, so a node that has lost its disk cannot rejoin with empty state. Each store
-//! also records the ids of the others, so nodes refuse a peer whose store was created separately.
+//! A node that has lost its disk cannot rejoin with empty state. [`Deployment::start`] never
+//! creates a store. Only [`Deployment::create`] does, for all nodes at once. Each store records the
+//! ids of the other stores, so nodes refuse a peer whose store was created separately.
 
 use std::fmt::{self, Debug};
 use std::path::{Path, PathBuf};
@@ -158,8 +158,9 @@ impl<P: Protocol + Clone + Send + 'static> Deployment<P> {
     ///
     /// # Errors
     ///
-    /// If the node does not exist, or cannot listen on its address or use its certificate. Also if
-    /// its store is missing, is damaged, is in use, or belongs to another node.
+    /// * The node does not exist.
+    /// * The node cannot listen on its address, or cannot use its certificate.
+    /// * The store is missing, is damaged, is in use, or belongs to another node.
     pub fn start(&self, node: ProcessId, directory: impl AsRef<Path>) -> Result<Server, Error> {
         Server::start(self, node, directory.as_ref())
     }

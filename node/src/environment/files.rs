@@ -128,8 +128,8 @@ impl FileSystem for OsFiles {
 
     fn copy_owner(&self, from: &Path, to: &Path) -> io::Result<()> {
         let (model, found) = (fs::metadata(from)?, fs::symlink_metadata(to)?);
-        // Skip symbolic and hard links. If this runs as root, the directory's owner could otherwise
-        // plant a link to take ownership of any file.
+        // Skip symbolic and hard links. Otherwise the directory's owner could plant a link to any
+        // file, and a process running as root would make that user the file's owner.
         if found.uid() == model.uid() || !found.is_file() || found.nlink() != 1 {
             return Ok(());
         }
@@ -138,8 +138,8 @@ impl FileSystem for OsFiles {
             return Err(io::Error::other("the file was replaced"));
         }
         file.set_permissions(Permissions::from_mode(model.mode() & 0o666))?;
-        // Only root can change the owner. For other users, fall back to changing the group, which
-        // is how they share a store with its owner.
+        // Only root can change a file's owner, so fall back to changing just the group. That
+        // suffices, because non-root users share a store through its group.
         fchown(&file, Some(model.uid()), Some(model.gid()))
             .or_else(|_| fchown(&file, None, Some(model.gid())))?;
         file.sync_all()

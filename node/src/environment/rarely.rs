@@ -7,8 +7,9 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use crate::locks::lock;
 
-/// Wraps a future so that it is polled again only after its own waker has fired. `select!` polls
-/// all branches whenever one is woken, which wastes time on those that wait for rare events.
+/// Wraps a future so that it is polled again only after its own waker has fired. Use this for a
+/// `select!` branch that waits for a rare event. Otherwise `select!` polls that branch whenever any
+/// other branch is woken.
 pub(crate) fn rarely<F: Future>(future: F) -> Rarely<F> {
     let signal = Signal {
         is_raised: AtomicBool::new(true),

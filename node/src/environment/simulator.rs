@@ -17,7 +17,8 @@ use super::tunable::Tunable;
 /// An operation that takes simulated time.
 pub type Pending<T> = Pin<Box<dyn Future<Output = T> + Send + Sync>>;
 
-/// An internal event that a node reports to the simulator, because its service cannot observe it.
+/// An internal event of a node. The node reports it directly, because the simulator cannot observe
+/// it through the node's service.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Milestone {

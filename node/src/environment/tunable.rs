@@ -7,9 +7,10 @@
 pub struct Tunable {
     /// A unique name.
     pub name: &'static str,
-    /// The lowest value with which a node must still be correct and live.
+    /// The lowest value that a simulator may choose. A node must be safe and live even with this
+    /// value.
     pub least: usize,
-    /// The value in a real node.
+    /// The value that applies unless a simulator overrides it.
     pub default: usize,
 }
 

@@ -20,8 +20,9 @@ fn required_role(operation: &Operation) -> ClientRole {
 
 /// Returns the caller if it may request the operation, and denies the request otherwise.
 ///
-/// An authenticated client's self-chosen id is replaced by a hash of its name. The client therefore
-/// cannot use other clients' sessions, or get them evicted by posing as many different clients.
+/// If the client is authenticated, a hash of its name replaces the client id in the operation. This
+/// keeps a client from using other clients' sessions. It also keeps a client from evicting those
+/// sessions by opening its own under many ids.
 pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Caller> {
     let caller = caller.require(required_role(operation))?;
     let id = match operation {
@@ -35,9 +36,10 @@ pub(super) fn authorise(caller: Caller, operation: &mut Operation) -> Option<Cal
     Some(caller)
 }
 
-/// Like [`authorise`], but the caller may also be a node. A node may read the membership, and
-/// register its own store when it joins. A member may also forward operations from its clients,
-/// which it has already authorised.
+/// Like [`authorise`], but the caller may also be a node that has not been removed:
+///
+/// * Any such node may read the membership, and may register its own store to join.
+/// * A member may also forward client operations. The member has already authorised them.
 pub(super) fn authorise_call(caller: Caller, call: &mut Call, roster: &Roster) -> Option<Caller> {
     let Some(&Principal::Node(from)) = caller.principal() else {
         return match call {

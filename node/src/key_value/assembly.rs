@@ -14,8 +14,8 @@ use crate::transport::Peers;
 /// The extra time that a new node waits before campaigning, so that peers can finish handshakes.
 const HANDSHAKE: Duration = Duration::from_millis(200);
 
-/// The maximum number of slots that a Multi-Paxos server commits before it persists its commit
-/// index. After a restart, it must learn again from its peers that any later slots are chosen.
+/// A Multi-Paxos server persists its commit index at least once per this many committed slots.
+/// After a restart, the server relearns from its peers which slots beyond that index are chosen.
 const UNMARKED_MAX: u64 = 32;
 
 /// The settings of a key-value node.
@@ -30,7 +30,7 @@ pub struct MemberSettings {
     pub disk: DiskSpace,
     /// A roster that shows that this node has joined, if it was added to an existing cluster.
     pub joined: Option<Roster>,
-    /// New addresses for the members. The change of addresses may not be committed yet.
+    /// New addresses for the members, from a change that is possibly still uncommitted.
     pub relocation: Option<Relocation>,
     /// Whether members may have addresses that are not [local](Address::is_local).
     pub allows_remote: bool,
@@ -46,9 +46,9 @@ impl Default for MemberSettings {
         Self {
             service: KeyValueSettings::default(),
             limits: Limits {
-                // A node drops incoming messages once its disk backlog reaches `backlog_max`. Stay
-                // well below that, so that a burst of writes alone cannot cut a leader off from its
-                // followers.
+                // Stay well below `backlog_max`, the disk backlog at which a node drops incoming
+                // messages. Otherwise a burst of writes alone could make a leader drop its
+                // followers' responses.
                 uncommitted_bytes_max: NodeSettings::default().backlog_max / 4,
                 // Keep this small, because a lagging follower may receive and apply all in-flight
                 // entries in one iteration of its event loop.
@@ -67,10 +67,10 @@ impl Default for MemberSettings {
 
 /// Builds a key-value node that runs Raft and supports membership changes.
 ///
-/// If a new node's store is not listed in [`Site::disks`], it may be an empty replacement for a
-/// lost store. The node therefore does not campaign until the members of any existing cluster have
-/// had time to connect. If one of them knows a different store for this node, the node stops with
-/// [`Error::Contradicted`].
+/// If [`Site::disks`] is empty, an initial node with an empty store cannot tell whether it is new
+/// or has lost its data. The node therefore delays its first campaign, so that the members of any
+/// existing cluster have time to connect. If a member reports that the node used to have another
+/// store, the node stops with [`Error::Contradicted`].
 ///
 /// # Errors
 ///
@@ -130,8 +130,8 @@ pub async fn assemble_multi_paxos(
 }
 
 fn service(site: &mut Site, settings: KeyValueSettings, disk: DiskSpace) -> KeyValue {
-    // Set the checkpoint threshold well above the snapshot threshold, so that a snapshot normally
-    // compacts the log first.
+    // The runtime writes a checkpoint when the log reaches `log_bytes_max`. Set that limit well
+    // above the snapshot threshold, so that a snapshot normally compacts the log first.
     let log_bytes_max = settings.snapshot_bytes.saturating_mul(4);
     site.settings.log_bytes_max = usize::try_from(log_bytes_max).unwrap_or(usize::MAX);
     KeyValue::new(site.me, settings).with_disk(disk)

@@ -4,9 +4,10 @@
 //! "quorate backup\n"   version   header   part   part   …
 //! ```
 //!
-//! The version is one byte. The header and each part consist of a little-endian `u32` length, a
-//! little-endian `u64` XXH3 hash, and postcard data. The header holds the number of parts and the
-//! hash of all pairs, so a truncated or damaged file is refused.
+//! The version is one byte. The header and the parts all have the same layout: a little-endian
+//! `u32` length, a little-endian `u64` XXH3 hash, and postcard data. The header's data includes the
+//! number of parts and the hash of all key-value pairs, so a reader detects a truncated or damaged
+//! file.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;

@@ -66,8 +66,8 @@ impl BackupSource {
 
 #[derive(Debug, Default)]
 pub(super) struct Backups {
-    /// The backup requests that a linearizable read has confirmed in this iteration of the event
-    /// loop, as pairs of backup id and client.
+    /// The id and the client of each backup that is ready to begin, because its linearizable read
+    /// has completed in this iteration of the event loop.
     confirmed: Vec<(u64, WaitingClient)>,
     source: Option<BackupSource>,
 }

@@ -105,7 +105,8 @@ impl Client {
     }
 
     /// Sets the timeout of one attempt, after which the client tries another node. The default is
-    /// 500 ms. Within a request, a node's timeout doubles each time that it expires.
+    /// 500 ms. Each time a node times out, the same request waits twice as long for that node on
+    /// its next attempt.
     #[must_use]
     pub fn with_turn(self, turn: Duration) -> Self {
         Self { turn, ..self }
@@ -118,9 +119,9 @@ impl Client {
         self
     }
 
-    /// Sets the unique ids (incarnations) of the stores with which the cluster was created. The
-    /// client refuses a node that reports different ids. It also learns them from any roster it
-    /// adopts.
+    /// Sets the unique ids (incarnations) of the cluster's initial stores. The client refuses a
+    /// node that reports other ids. The client also learns the expected ids whenever it adopts a
+    /// roster.
     #[must_use]
     pub fn with_disks(self, disks: Disks) -> Self {
         self.router.calls.expect_disks(disks);
@@ -135,8 +136,10 @@ impl Client {
     }
 
     /// Requests a membership change, and waits until it is committed. Returns the id of the
-    /// affected member, which for a replacement is the new member. [`Client::overview`] shows when
-    /// a learner has been promoted, or a voter removed.
+    /// affected member. For a replacement, this is the new member's id.
+    ///
+    /// The promotion of a learner or the removal of a voter may finish later. Use
+    /// [`Client::overview`] to follow the progress.
     ///
     /// # Errors
     ///
@@ -162,7 +165,8 @@ impl Client {
         }
     }
 
-    /// Asks the leader for its roster, and returns the newest roster received from any node.
+    /// Returns the newest roster that any node sends while the client tries to reach the leader.
+    /// This can succeed even if there is no leader.
     pub(super) async fn find_roster(&self) -> Option<Roster> {
         let of_leader = self.overview().await.map(|overview| overview.roster);
         self.router.roster().or(of_leader.ok())
@@ -284,8 +288,8 @@ impl Client {
         })
     }
 
-    /// Downloads one part of a backup. No other node has the backup, so there is no per-attempt
-    /// timeout after which to try another.
+    /// Downloads one part of a backup from `node`. Only that node has the backup, so each attempt
+    /// waits until the request's deadline instead of failing over.
     fn copy_part(
         &self,
         node: ProcessId,
@@ -406,8 +410,8 @@ impl Client {
                     Err(why) => Trouble::NoAnswer(why),
                 };
                 is_unknown |= trouble.is_unknown();
-                // If the leader has aborted a leadership transfer, earlier attempts at it have
-                // failed too, so the outcome is no longer unknown.
+                // `NotTransferred` makes the outcome known: the leader has aborted the leadership
+                // transfer, so this call's earlier attempts have failed too.
                 is_unknown &= !matches!(trouble, Trouble::Refused(Refusal::NotTransferred));
                 let has_ended = matches!(trouble, Trouble::Refused(Refusal::Ended));
                 let is_final = has_ended

@@ -1,8 +1,11 @@
 //! Schedules snapshots, and drives the compaction of the log.
 //!
-//! The protocol captures a snapshot in memory, and the node writes it in the background. Once the
-//! snapshot is durable, the protocol compacts its log, but keeps the entries committed meanwhile.
-//! The Raft model's `snapshot-first` instance checks these as two separate steps.
+//! A compaction has two steps, which the Raft model also separates in its `snapshot-first`
+//! instance:
+//!
+//! * First, the protocol takes a snapshot in memory. The node writes it in the background.
+//! * Once the snapshot is durable, the protocol compacts its log. The log keeps the entries that
+//!   were committed during the write.
 
 use std::any::Any;
 use std::time::Instant;
@@ -99,8 +102,8 @@ impl Compaction {
         disk: &DiskSpace,
     ) {
         if state.taken.is_none() && self.phase != Phase::Begins {
-            // There was nothing to compact, or a newer snapshot from the leader has superseded this
-            // one.
+            // No snapshot is pending. Either there was nothing to compact, or a newer snapshot from
+            // the leader has superseded the node's own.
             self.phase = Phase::None;
         }
         if let Some(entries) = self.compacted.take() {
@@ -118,8 +121,8 @@ impl Compaction {
         }
     }
 
-    /// Whether the map has shrunk since the latest snapshot was requested. If that snapshot was
-    /// postponed for lack of disk space, a new one might fit.
+    /// Whether the map has shrunk since the latest snapshot was requested. If so, a new snapshot
+    /// might fit on a disk that was too full for the previous one.
     fn has_shrunk(&mut self, state: &Replica<'_>) -> bool {
         if now() < self.next_comparison {
             return false;
@@ -148,8 +151,10 @@ impl Compaction {
         }
     }
 
-    /// Returns the requested snapshot as a record, and the durable state that results from applying
-    /// it. The snapshot can be written before the log is compacted, because it covers only
+    /// Returns the record that stores the requested snapshot, and the durable state after that
+    /// record is written.
+    ///
+    /// Writing the snapshot before compacting the log is safe, because the snapshot covers only
     /// committed entries, which never change.
     pub(super) fn prepare<L: ReplicatedLog>(
         &mut self,

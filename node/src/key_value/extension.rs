@@ -1,5 +1,5 @@
-//! The client protocol of nodes that support membership changes. It appends variants to the
-//! encodings of [`Operation`] and of `Result<Answer, Refusal>`, so older clients keep working.
+//! The client protocol, extended for membership changes. Older clients keep working, because the
+//! extension only appends variants to the encodings of [`Operation`] and `Result<Answer, Refusal>`.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! The replicated state: the key-value pairs and the cluster membership.
 //!
-//! Membership changes are ordinary state machine commands, and snapshots store the membership as
-//! ordinary state, so no released format needs a new variant. [`WithMembers`] implements this.
-//! [`Map`] wraps it, and only defines how the membership is encoded.
+//! [`WithMembers`] treats the membership as ordinary state: commands change it, and snapshots store
+//! it. No released format therefore needs a new variant. [`Map`] wraps `WithMembers`, and adds only
+//! the encoding of the membership.
 
 use bytes::Bytes;
 use quorate::raft::{Encoding, Membership, StateMachine, WithMembers};
@@ -173,7 +173,8 @@ fn encode(value: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(value).expect("numbers, strings and maps have an encoding")
 }
 
-/// Decodes `value` if `key` is the reserved key. Returns `None` for any other key.
+/// Decodes `value` if `key` is `RESERVED_KEY`, which holds the membership. Returns `None` for any
+/// other key.
 #[cold]
 fn decode<T: DeserializeOwned>(key: &[u8], value: &[u8]) -> Option<T> {
     (key == RESERVED_KEY).then(|| postcard::from_bytes(value).ok())?

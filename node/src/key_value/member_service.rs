@@ -23,7 +23,8 @@ use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
 
 /// A learner can be promoted only if it lags by at most this many committed entries.
 const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
-/// How long a leader defers refusing a membership change, in case members come up or go down.
+/// How long a leader waits before it refuses a membership change because a member is up or down.
+/// The obstacle may be brief: for example, the member may be restarting.
 const SETTLING: Duration = Duration::from_secs(1);
 /// How long a deferred membership change is remembered if its client does not retry it.
 const ABANDONED: Duration = Duration::from_secs(10);
@@ -41,15 +42,15 @@ pub struct MemberService {
     listed: ProcessSet,
     forwarder: Forwarder,
     coordinator: Coordinator<(Change, Caller)>,
-    /// Whether the coordinator has already run in this iteration of the event loop. It runs only
-    /// once, because it would otherwise keep repeating a proposal that Raft refuses.
+    /// Whether the membership coordinator has run in this iteration of the event loop. One run per
+    /// iteration is the limit, so that a proposal that Raft refuses is not repeated endlessly.
     has_decided: bool,
     /// Whether [`Self::mark_store`] has been called since the node started.
     is_marked: bool,
     /// The time of each peer's latest message.
     heard: BTreeMap<ProcessId, Instant>,
-    /// The changes that are waiting for members to come up or go down, each with the time at which
-    /// it began to wait.
+    /// The membership changes whose refusal is deferred for `SETTLING`, each with the time at which
+    /// it was first deferred.
     settling: Vec<(Change, Instant)>,
 }
 
@@ -96,8 +97,8 @@ impl MemberService {
         &mut self.store
     }
 
-    /// Passes newly applied membership changes to the transport, and adopts the transport's roster,
-    /// which may be a newer one from a peer.
+    /// Passes newly applied membership changes to the transport, and then adopts the transport's
+    /// roster. That roster may be ahead of this node's log, because peers also send rosters.
     fn update_roster(&mut self, state: &State<Map>) {
         let changes = state.applied.machine.changes();
         if changes.version() > self.roster.version {
@@ -117,11 +118,12 @@ impl MemberService {
         }
     }
 
-    /// Saves the roster before a membership update is written to the log. Older releases would
-    /// misread the update, but they refuse to open a store that contains a roster.
+    /// Locks older releases out of the store, because they would misread a membership update in the
+    /// log. Call this before writing such an update. It saves the roster, and older releases refuse
+    /// to open a store that contains a roster.
     fn mark_store(&mut self) {
-        // Save only once. Each write wakes the event loop, so a refused proposal would otherwise be
-        // retried in a busy loop.
+        // Save only once, to avoid a busy loop. Each save wakes the event loop, which would retry a
+        // refused proposal and save again.
         if !std::mem::replace(&mut self.is_marked, true) {
             self.peers.save();
         }
@@ -331,7 +333,8 @@ impl Service<Protocol> for MemberService {
     }
 
     fn submit(&mut self, state: &State<Map>) -> Vec<Request<Map>> {
-        // Update the roster now, so that it is saved with this iteration's records.
+        // Update the roster now, so that this iteration of the event loop saves the roster together
+        // with its log records.
         self.update_roster(state);
         let mut requests = self.inner().submit(state);
         if !std::mem::replace(&mut self.has_decided, true)
@@ -398,8 +401,8 @@ impl Service<Protocol> for MemberService {
         self.inner().duration(timer)
     }
 
-    /// Keeps a new node from campaigning during its probation: the initial period in which the node
-    /// stops if a peer reports that the node used to have a different store.
+    /// Keeps a new node from campaigning during its *probation*. This initial period gives peers
+    /// time to report that the node used to have another store. Such a report stops the node.
     fn duration_in(&mut self, state: &State<Map>, timer: &Timer) -> Duration {
         self.store.timeouts.probation = self.peers.probation_left();
         self.inner().duration_in(state, timer)

@@ -1,13 +1,15 @@
 //! Converts a Raft log from version 1 of the record format to the current version.
 //!
-//! The versions differ only in their sessions: version 1 had no client ids, and a different
-//! eviction rule. No client can use such a session any more, so the conversion removes all sessions
-//! by replaying the log under the old rules. A command that takes effect is kept, minus its session
-//! id and sequence number. Duplicate commands, commands from evicted sessions and entries that open
-//! a session become no-ops.
+//! The versions differ only in their sessions: version 1 had no client ids, and had its own
+//! eviction rule. No client can use a version 1 session any more, so the conversion removes all
+//! sessions. It replays the log under the old rules, and converts each entry:
 //!
-//! Each converted entry depends only on the log before it. By the Log Matching property, all nodes
-//! therefore agree on it, wherever their snapshots end.
+//! * A command that takes effect is kept, without its session id and sequence number.
+//! * A duplicate command, or a command from an evicted session, becomes a no-op.
+//! * An entry that opens a session becomes a no-op.
+//!
+//! All nodes convert an entry in the same way, wherever their snapshots end. The result depends
+//! only on the log up to that entry, and Log Matching makes that prefix the same on every node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

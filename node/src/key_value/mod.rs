@@ -108,8 +108,8 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command stores a value. Only such commands are refused when the disk is nearly
-    /// full, because clients need deletes and new sessions to free space.
+    /// Whether the command stores a value. A node with a nearly full disk refuses only these
+    /// commands. Clients can still open sessions and delete keys, and so free some space.
     fn stores_a_value(&self) -> bool {
         matches!(
             self,

@@ -22,7 +22,7 @@ thread_local! {
 
 /// Copies a short byte string into a shared block, or a long one into its own allocation.
 fn pack(bytes: &[u8]) -> Bytes {
-    // Packing only short strings also bounds the space wasted at the end of a block.
+    // Do not pack a long string, because it could leave much of the current block unused.
     if bytes.len() > BLOCK_BYTES.get() / 16 {
         return Bytes::copy_from_slice(bytes);
     }

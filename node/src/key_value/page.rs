@@ -1,8 +1,9 @@
 //! Copy-on-write pages, each of which holds a sorted range of the map's key-value pairs.
 //!
-//! A snapshot shares its pages with the map, so taking or restoring one does not visit each pair.
-//! The map copies a shared page before changing it, and the copy still shares the pairs. The extra
-//! memory for a snapshot is therefore roughly the size of the pairs overwritten since it was taken.
+//! A snapshot shares its pages with the map, so taking or restoring a snapshot does not visit each
+//! pair. The map copies a shared page before changing it, but copies only pointers to the pairs. A
+//! snapshot's extra memory is therefore roughly the size of the pairs that the map has since
+//! overwritten.
 
 use std::fmt::{self, Debug};
 use std::hash::BuildHasher;
@@ -269,7 +270,8 @@ impl Drop for Pages {
 impl PartialEq for Pages {
     fn eq(&self, other: &Self) -> bool {
         let is_same = |(page, other): (&Arc<Page>, &Arc<Page>)| Arc::ptr_eq(page, other);
-        // This is usually fast: either the pages are shared, or the first pairs already differ.
+        // The comparison seldom visits every pair. Equal values usually share their pages, and
+        // unequal values usually differ in their first pairs.
         (self.0.len() == other.0.len() && self.0.iter().zip(&other.0).all(is_same))
             || self.pairs().eq(other.pairs())
     }

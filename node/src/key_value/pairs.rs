@@ -26,7 +26,8 @@ pub struct Chunk {
 }
 
 impl Chunk {
-    /// Creates a chunk with a single pair, to be appended to a snapshot of the map `beside`.
+    /// Creates a chunk with a single pair. `beside` is the map whose snapshot the chunk will
+    /// extend.
     pub(super) fn of_pair(beside: &Pairs, key: &[u8], value: &[u8]) -> Self {
         let mut page = Page::default();
         page.put(key, value);

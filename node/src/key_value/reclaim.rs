@@ -13,7 +13,7 @@ use super::{Map, Replica};
 use crate::environment::{Tunable, now};
 use crate::storage::DiskSpace;
 
-/// The amount of live data that adds one second to the minimum interval between decisions.
+/// The minimum result of `interval` grows by one second per this many bytes of live data.
 const BYTES_PER_SECOND: f64 = (64 << 20) as f64;
 /// An early snapshot is taken only if it is expected to free more than this many bytes.
 const GAIN_MIN: Tunable = Tunable::new("gain of an early snapshot", 1 << 16, 1 << 20);
@@ -55,9 +55,9 @@ impl Reclaim {
         let (snapshot, live) = (snapshot_bytes(state), state.applied.machine.bytes());
         self.next_decision = now() + interval(live);
         self.largest_snapshot = self.largest_snapshot.max(snapshot);
-        // Estimate the reclaimable space from how much the file has grown and the live data has
-        // shrunk since the last attempt. Comparing their absolute sizes would count the file's
-        // fixed overhead as reclaimable, and trigger endless attempts.
+        // Estimate the reclaimable space as the file's growth plus the decrease in live data, both
+        // since the last attempt. The simpler `file size - live data` would include the file's
+        // fixed overhead, so the node would keep trying to reclaim that overhead.
         let grown = disk.occupied().saturating_sub(self.smallest_file);
         let gain = (grown + self.live_then).saturating_sub(live);
         let gain_min = GAIN_MIN.get() as u64;
@@ -92,8 +92,9 @@ impl Reclaim {
 }
 
 /// The time until the node next considers reclaiming space, given `live` bytes of live data.
-/// Shrinking the file pauses writes, so the interval is random and longer than that pause. This
-/// makes it unlikely that several nodes pause at once.
+///
+/// A node pauses writes while it shrinks its file. The interval is random and longer than that
+/// pause, so that nodes seldom pause at the same time.
 pub(super) fn interval(live: u64) -> Duration {
     let seconds = 1.0 + live as f64 / BYTES_PER_SECOND;
     Duration::from_secs_f64(seconds * (1.0 + fastrand::f64()))

@@ -11,9 +11,9 @@ use crate::storage::{Error, Identity, Store};
 
 /// The data recovered from the store of a surviving node.
 ///
-/// A node may not know how much of its log is committed, so even its last entry may have been
-/// acknowledged to a client. Recovery therefore applies the whole log. Writes that never reached
-/// this node are missing.
+/// Recovery applies the node's whole log, including the entries beyond its commit index. That index
+/// may be stale, so the cluster may have acknowledged any of those entries to a client. Writes that
+/// never reached the node are missing.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Survivor {
@@ -115,8 +115,8 @@ fn fold<D: DiskState>(records: Vec<D::Record>) -> D {
     durable
 }
 
-/// Applies the log in `durable` by starting a one-server cluster from it, and returns the server's
-/// state. The server's sessions filter out duplicate commands.
+/// Starts a one-server cluster from `durable`, and returns the server's state. The server applies
+/// the whole log, and uses its sessions to skip duplicate commands.
 fn start<P: Protocol>(protocol: Option<P>, durable: P::Durable) -> P::State {
     let (protocol, me) = (
         protocol.expect("one server is a valid cluster"),

@@ -62,8 +62,8 @@ impl Replica<'_> {
 
 type RecordOf<L> = <<L as ReplicatedLog>::Durable as DiskState>::Record;
 
-/// A common interface to the state of a Raft or Multi-Paxos server. Only this crate can build the
-/// [`Replica`] that an implementation must return.
+/// A common interface to the state of a Raft or Multi-Paxos server. Other crates cannot implement
+/// it from scratch, because only this crate can build a [`Replica`].
 pub trait ReplicatedLog {
     /// The protocol's messages.
     type Message;
@@ -76,8 +76,8 @@ pub trait ReplicatedLog {
     /// index and its last index.
     const GAUGES: [&'static str; 4];
 
-    /// Whether a candidate downloads log entries during its election, which may therefore outlast
-    /// an election timeout. [`ReplicatedLog::timeouts`] takes this into account.
+    /// Whether an election may outlast an election timeout, because the candidate must download log
+    /// entries. [`ReplicatedLog::timeouts`] allows for such elections.
     const HAS_LONG_ELECTIONS: bool;
 
     /// Returns a protocol-independent view of this state. `me` is the server's own id.
@@ -96,8 +96,9 @@ pub trait ReplicatedLog {
     /// Returns a handle that keeps the log's entries alive, so that another thread can free them.
     fn share_log(&self) -> Box<dyn Any + Send>;
 
-    /// If a snapshot has been taken but has not replaced the log yet, returns the record that
-    /// stores it and the durable state that results from writing that record.
+    /// Returns the record that stores the pending snapshot, and the durable state after that record
+    /// is written. A snapshot is *pending* from when it is taken until it replaces the log. Returns
+    /// `None` if no snapshot is pending.
     fn compaction(&self) -> Option<(RecordOf<Self>, Self::Durable)>;
 
     /// Whether `message` shows that `follower` has lost entries that it had acknowledged. Returns
@@ -118,8 +119,11 @@ pub trait ReplicatedLog {
         Wire::default()
     }
 
-    /// If the message is a leader's heartbeat, entries or snapshot chunk, returns a keep-alive that
-    /// can replace it, and whether the original carries values to store. Otherwise returns `None`.
+    /// Classifies a replication message: a leader's heartbeat, entries or snapshot chunk. Returns
+    /// `None` for any other message. The result holds:
+    ///
+    /// * a keep-alive that can replace the message;
+    /// * whether the message carries values to store.
     fn replication(_message: &Self::Message) -> Option<(Self::Message, bool)> {
         None
     }
@@ -280,8 +284,9 @@ impl ReplicatedLog for multi_paxos::State<Map> {
         Box::new(self.log.clone())
     }
 
-    /// Counts only the votes in the current ballot. A follower may hold older votes beyond the end
-    /// of the leader's log, and these stay uncommitted until new commands overwrite them.
+    /// Counts only the slots with a vote in the current ballot. A follower may also hold older
+    /// votes beyond the end of the leader's log. Those slots stay uncommitted until the leader
+    /// fills them with new commands.
     fn uncommitted(&self) -> u64 {
         let slots = self.commit + 1..=self.log.last();
         slots

@@ -62,8 +62,10 @@ impl KeyValue {
         }
     }
 
-    /// Makes the service stop storing values while `disk` is nearly full. In that state, a leader
-    /// transfers leadership or accepts only deletes, and a follower falls behind.
+    /// Makes the service stop storing values while `disk` is nearly full:
+    ///
+    /// * A leader either transfers leadership, or refuses all writes except deletes.
+    /// * A follower normally falls behind its leader.
     #[must_use]
     pub fn with_disk(mut self, disk: DiskSpace) -> Self {
         self.space.disk = disk;
@@ -74,8 +76,8 @@ impl KeyValue {
         &self.settings
     }
 
-    /// Serves an operation. `known`, if given, is the set of nodes whose addresses the client has.
-    /// The response does not mention any other node.
+    /// Serves an operation. If `known` is given, the client has addresses only for those nodes, so
+    /// the response names no other node.
     pub(super) fn serve(
         &mut self,
         state: &Replica<'_>,
@@ -116,8 +118,9 @@ impl KeyValue {
                 waiting.answer(Ok(Answer::Status(status)));
             }
             Operation::TransferLeadership { to } => match state.leader {
-                // Refuse at once, because the protocol's own refusal may be delayed by a disk sync.
-                // Meanwhile, `turned` would see that another node leads, and report success.
+                // This node is not the leader, so refuse at once. The protocol would refuse too,
+                // but possibly only after a disk sync. During that sync, `after_turn` would see
+                // that another node leads, and wrongly report that the transfer has succeeded.
                 leader if leader != Some(self.me) => {
                     waiting.answer(Err(Refusal::NotLeader { leader }));
                 }
@@ -263,8 +266,8 @@ fn fits(operation: &Operation) -> bool {
             }
         },
         Operation::Read(Query::Get { key }) => key.len() <= KEY_MAX,
-        // A bound may exceed `KEY_MAX` by one byte, so that a range can continue just after a key
-        // of maximum length.
+        // A bound may exceed `KEY_MAX` by one byte, because a client continues a range by appending
+        // a zero byte to the last key.
         Operation::Read(Query::Range { from, to, .. }) => {
             to.iter().chain([from]).all(|key| key.len() <= KEY_MAX + 1)
         }
@@ -302,8 +305,9 @@ where
         }
         match <P::State as ReplicatedLog>::replication(&message) {
             Some((keep_alive, has_values)) if !self.space.admits(has_values) => Some(keep_alive),
-            // While the node refuses values, drop commit notices too. A Raft follower would reject
-            // them because it lacks the entries, and the leader would resend the values.
+            // While the node refuses values, drop commit notices too. A Raft follower rejects a
+            // notice for entries that it lacks, and the rejection makes the leader resend the
+            // values.
             None if <P::State as ReplicatedLog>::is_commit_notice(&message) => {
                 self.space.admits(false).then_some(message)
             }

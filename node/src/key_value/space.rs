@@ -1,9 +1,12 @@
 //! The service's policy for nearly full disks.
 //!
-//! A follower with a nearly full disk normally stops storing values, and falls behind. A follower
-//! that is needed for a quorum must keep up, however, or deletes could not commit and clients could
-//! not free any space. In that case, the leader refuses new values instead, and the follower stores
-//! those that are already in the leader's log.
+//! When a follower's disk is nearly full, the policy depends on whether a quorum needs the
+//! follower:
+//!
+//! * If not, the follower stops storing values, and falls behind.
+//! * If so, the follower must keep up, so that deletes can commit and free some space. The leader
+//!   refuses new values. The follower stores the values that are already in the leader's log, until
+//!   its disk space is exhausted.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -44,8 +47,8 @@ struct Silence {
 }
 
 impl Space {
-    /// Creates the policy for the node `me`. Followers are checked at intervals of length
-    /// `silence`, and count as down if they have sent nothing for a whole interval.
+    /// Creates the policy for the node `me`. `silence` is the interval at which a leader checks its
+    /// followers. A follower counts as down if it has sent nothing since the previous check.
     pub(super) fn new(me: ProcessId, silence: Duration) -> Self {
         Self {
             me,
@@ -93,7 +96,8 @@ impl Space {
         if !self.disk.is_low() {
             return self.announced.needs_all.then_some(Refusal::DiskNearlyFull);
         }
-        // `Full` makes the client retry, which helps if the next leader can store the value.
+        // If a new leader will soon be able to store the value, respond with `Full`, which makes
+        // the client retry.
         let hands_over = leader.transfer.is_some() || self.successor(state).is_some();
         Some(
             match hands_over && self.has_quorum(self.neighbours.reports()) {
@@ -117,8 +121,8 @@ impl Space {
     pub(super) fn update(&mut self, state: &Replica<'_>) -> Option<ProcessId> {
         let leads = state.leadership.is_some();
         self.silence.update(leads, self.voters);
-        // A leader is never behind. Clear the flag here, because `admits`, which normally clears
-        // it, runs only for messages from another leader.
+        // Clear `is_behind` when the node becomes leader. `admits` normally clears the flag, but
+        // runs only when a message arrives from another leader.
         self.is_behind &= !leads;
         let report = Report {
             is_low: self.disk.is_low(),
@@ -152,8 +156,8 @@ impl Space {
     }
 
     /// Whether the node accepts a message from its leader. After refusing a value, the node refuses
-    /// heartbeats too. Responding to one would reveal the missing entry, and make the leader resend
-    /// the value.
+    /// heartbeats too. Otherwise its heartbeat response would show that an entry is missing, and
+    /// the leader would resend the value.
     pub(super) fn admits(&mut self, has_values: bool) -> bool {
         let reports = self.neighbours.reports();
         let is_spare =
@@ -175,7 +179,8 @@ impl Space {
 impl Silence {
     fn update(&mut self, leads: bool, voters: ProcessSet) {
         if !leads {
-            // Followers send no messages to each other, so only a leader counts peers as silent.
+            // A follower counts no peer as silent, because it expects no messages from other
+            // followers.
             (self.heard.0, self.silent) = (voters, ProcessSet::default());
         } else if now() >= self.heard.1 {
             self.silent = voters.without(self.heard.0);

@@ -17,7 +17,8 @@ use crate::transport::{self, CallError, listen};
 
 /// How long a joining node waits for a leader.
 const JOIN_PATIENCE: Duration = Duration::from_secs(60);
-/// How long a node that cannot listen on its address spends asking whether the address has changed.
+/// If a node cannot listen on its address, it asks its peers whether it has a new address. This is
+/// the timeout of that request.
 const MOVE_PATIENCE: Duration = Duration::from_secs(3);
 
 /// The configuration for starting a member, taken from command-line flags and files.
@@ -121,9 +122,11 @@ impl<'a> Startup<'a> {
         self.check_disk(None)
     }
 
-    /// Opens the store, and returns it with the node's roster. If `may_join` is set, an added node
-    /// that has never run creates its store, and registers the store with the leader. A join that
-    /// was interrupted after the store was created resumes even without `may_join`.
+    /// Opens the store, and returns it with the node's roster.
+    ///
+    /// A node that was added to an existing cluster must *join* on its first start: it creates a
+    /// store, and registers the store with the leader. Joining requires `may_join`, unless an
+    /// interrupted join has already created the store.
     ///
     /// # Errors
     ///
@@ -143,7 +146,7 @@ impl<'a> Startup<'a> {
         Ok((store, roster))
     }
 
-    /// Finds the node's address, given the result of [`Startup::open`].
+    /// Finds the node's address. `store` and `roster` come from [`Startup::open`].
     ///
     /// # Errors
     ///
@@ -168,9 +171,11 @@ impl<'a> Startup<'a> {
         })
     }
 
-    /// Listens on the member's address. If that fails, the node asks its peers whether its address
-    /// changed while it was down. It accepts an answer from any peer, because the cluster may be
-    /// unable to elect a leader without this node.
+    /// Listens on the member's address.
+    ///
+    /// If listening fails, the address may have changed while the node was down, so the node asks
+    /// its peers for the current address. The answer need not come from a leader, because the
+    /// cluster may be unable to elect one until the node is back.
     ///
     /// # Errors
     ///
@@ -303,8 +308,8 @@ impl Located {
         &self.newest
     }
 
-    /// Fills in the address and rosters that [`assemble`](super::assemble) needs in `settings`, and
-    /// returns the store.
+    /// Moves the node's address and rosters into `settings`, for use by
+    /// [`assemble`](super::assemble). Returns the store.
     pub fn into_store(self, settings: &mut MemberSettings) -> Store {
         (settings.joined, settings.relocation) = (self.joined, self.relocation);
         settings.listens_at = Some((self.address, self.newest.version));

@@ -9,17 +9,18 @@ use super::{KeyValueSettings, Replica, Role, Status};
 use crate::environment::Tunable;
 use crate::storage::DiskSpace;
 
-/// A follower is reported to have lost data after it rejects already acknowledged entries this many
-/// times in a row. A single rejection may be a delayed message from an earlier connection.
+/// The number of consecutive rejections after which the leader reports that a follower has lost
+/// data. A rejection counts only if the follower had acknowledged the entries. One rejection is not
+/// enough, because it may be a delayed message from an earlier connection.
 const REJECTIONS: u32 = 3;
 
-/// The maximum number of map hashes that a node keeps. It adds one when its commit index advances.
+/// The maximum number of map hashes that a node keeps. The node records a hash whenever its commit
+/// index advances.
 const HASHES_MAX: Tunable = Tunable::new("remembered hashes", 1, 1 << 10);
 
 #[derive(Debug, Default)]
 pub(super) struct Observations {
-    /// How many times in a row each follower has rejected entries that it had acknowledged to this
-    /// leader.
+    /// Each follower's number of consecutive rejections under this leader. See `REJECTIONS`.
     rejections: BTreeMap<ProcessId, u32>,
     /// The recent hashes of the map, each with the index of the last entry that it reflects.
     hashes: VecDeque<(Index, u64)>,

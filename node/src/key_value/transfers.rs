@@ -50,10 +50,13 @@ impl Transfers {
         !self.requested.is_empty()
     }
 
-    /// Steers transfers away from peers on older releases, which cannot take over. Such peers are
-    /// recognisable because they send no disk space report. If one is connected, each transfer
-    /// without a target is directed to the most up-to-date of the other peers. If there is no other
-    /// peer, the target is `me`, which makes the transfer fail at once.
+    /// Keeps leadership transfers away from peers on older releases, which cannot take over. A peer
+    /// counts as older if it has sent no disk space report.
+    ///
+    /// While an older peer is connected, this picks a target for each transfer that has none:
+    ///
+    /// * the newer peer with the highest match index, or
+    /// * `me` if no newer peer is connected, so that the transfer fails at once.
     pub(super) fn avoid_older(&mut self, state: &Replica<'_>, me: ProcessId, reports: Reports) {
         let current = reports
             .connected

@@ -26,7 +26,8 @@ pub(super) enum Purpose {
 #[derive(Debug)]
 pub(super) struct WaitingClient {
     caller: Caller,
-    /// The nodes whose addresses the client knows, or `None` for all. The response names no others.
+    /// The nodes that the response may name, because the client knows their addresses. `None` means
+    /// all nodes.
     known: Option<ProcessSet>,
     pub(super) purpose: Purpose,
     pub(super) arrival: Arrival,
@@ -93,8 +94,8 @@ impl Waiting {
         last: Index,
         waiting: WaitingClient,
     ) {
-        // Do not propose a retried command again, but let it wait for the first attempt's entry.
-        // Otherwise retries would add ever more writes to a slow leader.
+        // A retry waits for the log entry of the first attempt. Proposing the command again would
+        // add ever more writes to a leader that is already slow.
         if let Some((earlier, _)) = self.by_origin.get_mut(&origin) {
             (earlier.caller, earlier.known) = (waiting.caller, waiting.known);
             return;
@@ -118,8 +119,9 @@ impl Waiting {
         self.read(Query::Get { key }, WaitingClient { purpose, ..waiting });
     }
 
-    /// Registers a waiting client under a new ticket. Tickets are random so that they differ
-    /// between nodes: a leader may output the reply to a request that another node received.
+    /// Registers a waiting client under a new ticket. Tickets are random, so that nodes do not use
+    /// the same ones. Otherwise a leader could match the reply to another node's request with one
+    /// of its own clients.
     fn draw_ticket(&mut self, waiting: WaitingClient) -> Ticket {
         let ticket = fastrand::u64(..);
         self.by_ticket.insert(ticket, waiting);
@@ -166,9 +168,11 @@ impl Waiting {
         self.replied = last;
     }
 
-    /// Forgets commands that were committed but will never get a reply, because their session had
-    /// already applied a later command. To amortise its cost, the scan runs only when most of the
-    /// waiting commands are of this kind. `last` is the log's last index.
+    /// Forgets stale commands. `last` is the log's last index.
+    ///
+    /// A committed command is *stale* if its session had already applied a later command. A stale
+    /// command never gets a reply. To amortise its cost, the scan runs only when most waiting
+    /// commands are stale.
     pub(super) fn forget_past_commands(&mut self, last: Index) {
         if self.by_origin.len() as u64 > 2 * last.saturating_sub(self.replied) {
             self.by_origin.retain(|_, (_, index)| *index > self.replied);

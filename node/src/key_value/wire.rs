@@ -1,8 +1,9 @@
 //! Derives a keep-alive from the first bytes of a partly received message, so that the receiver
 //! does not time out while a large message is arriving.
 //!
-//! Every Raft or Multi-Paxos message begins with its variant number and its term or ballot. A
-//! keep-alive depends only on these, so it can be derived from an empty message of the same kind.
+//! The first bytes suffice, because they hold the message's variant number and its term or ballot.
+//! A keep-alive depends on nothing else. This module builds an empty message from those two fields,
+//! and returns that message's keep-alive.
 
 use quorate::replicated_log::{Entries, Position, Term};
 use quorate::{multi_paxos, raft};

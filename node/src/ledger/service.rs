@@ -93,8 +93,8 @@ pub struct Status {
     /// The number of unfinished transfers at a coordinator, or of undecided transactions at a
     /// shard.
     pub under_way: u64,
-    /// The number of transactions for which the commit protocol still holds state. With three-phase
-    /// commit, this includes finished transactions, unless they were abandoned before voting.
+    /// The number of transactions for which the commit protocol still holds state. Three-phase
+    /// commit keeps finished transactions too. It forgets only those abandoned before voting.
     pub remembered: u64,
     /// The number of accounts at a shard.
     pub accounts: u64,
@@ -107,7 +107,8 @@ pub struct Status {
 /// The timeouts of a node.
 #[derive(Clone, Debug)]
 pub struct LedgerSettings {
-    /// The timeout for the shards to execute their parts of a transaction, and for them to vote.
+    /// The time allowed for each of two phases: executing a transaction at the shards, and
+    /// collecting their votes. A two-phase commit coordinator allows twice this time for each.
     pub deadline: Duration,
     /// The interval between retransmissions.
     pub resend: Duration,
@@ -219,8 +220,8 @@ impl Accounts {
         )
     }
 
-    /// Returns the operation's lane (queue), identified by a bit set of the shards that it needs.
-    /// With separate lanes, a failed shard delays only the transfers that involve it.
+    /// Returns the id of the operation's queue (*lane*). The id is a bit set of the shards that a
+    /// transfer involves, so a failed shard does not delay transfers between other shards.
     fn lane(&self, operation: &Operation) -> u64 {
         let Operation::Transfer(changes) = operation else {
             return 0;
