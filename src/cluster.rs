@@ -2,7 +2,8 @@
 //!
 //! The caller chooses each event: a request, a timeout, a crash, a restart, or the delivery, loss
 //! or duplication of a message. Alternatively, [`Cluster::happen`] chooses an event at random, and
-//! the same seed gives the same run. Each process runs on the [`Driver`] that models and nodes use.
+//! the same seed gives the same run. Each process runs on the same [`Driver`] as in the model
+//! checker and in a real node.
 //!
 //! ```
 //! use quorate::cluster::Cluster;

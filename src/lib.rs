@@ -49,9 +49,9 @@
 //! 3. **Queue the effects.** Set and cancel timers immediately. Push all other effects, in order,
 //!    into the process's [`HoldBack`](protocol::HoldBack) queue.
 //! 4. **Write, then release.** Make the queue's records durable in order, in batches of any size,
-//!    and report the size of each batch to the queue. Send only the messages, and emit only the
-//!    outputs, that the queue releases. A released durability report is an input: step the process
-//!    with it after carrying out the other released effects.
+//!    and report the size of each batch to the queue. Send a message or emit an output only when
+//!    the queue releases it. The queue may also release a durability report. Carry out the other
+//!    released effects first, and then pass the report to the process as an input.
 //! 5. **Restart after a crash.** Deliver nothing to a process that is down. A crash loses the state
 //!    and the queue, so begin again at rule 1. Records that were not yet reported durable may be
 //!    lost, but the surviving records must be a prefix of those written.
@@ -69,7 +69,7 @@
 //! | [`paxos`] | Single-decree Paxos |
 //! | [`raft`] | Raft, which replicates a state machine |
 //! | [`multi_paxos`] | Multi-Paxos, which replicates the same state machines |
-//! | [`replicated_log`] | The state machine, sessions, snapshots and limits that both share |
+//! | [`replicated_log`] | State machines, sessions, snapshots and limits for Raft and Multi-Paxos |
 //! | [`roster`] | The members of a Raft cluster: addresses, disks, admission and changes |
 //! | [`two_phase_commit`] | Two-phase commit with presumed abort |
 //! | [`three_phase_commit`] | Three-phase commit with its termination protocol |

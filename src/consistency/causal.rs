@@ -101,7 +101,8 @@ impl LastWrites {
         Self { writes }
     }
 
-    /// For each session `s`, the last write to `object` among its first `numbers[s]` operations.
+    /// Yields at most one write per session `s`: the last write to `object` in the session's first
+    /// `numbers[s]` operations.
     fn before<'a>(&'a self, object: usize, numbers: &'a [usize]) -> impl Iterator<Item = usize> {
         let sessions = self.writes[object].iter().zip(numbers);
         sessions.filter_map(|(writes, end)| {
@@ -113,8 +114,11 @@ impl LastWrites {
 
 /// Returns the causal order, or `None` if the history is not causally consistent given `sources`.
 ///
-/// A read of the initial value must have no write to its register in its past (WriteCOInitRead). No
-/// write to the register may lie between a read and its source (WriteCORead).
+/// Besides a cycle, two bad patterns violate causal consistency:
+///
+/// * WriteCOInitRead: a read returns the initial value, but its causal past has a write to the same
+///   register.
+/// * WriteCORead: a write to the same register lies between a read and the read's source.
 fn causal_order(
     registers: &Registers,
     sources: &Sources,
@@ -153,8 +157,8 @@ pub(super) fn causal(
 /// Checks causal convergence. The witness is a total order in which each read returns the last
 /// write in its causal past.
 ///
-/// The order extends the causal order. It also places a read's source after every other write to
-/// the same register in the read's past (CyclicCF).
+/// The witness extends the causal order. It also places a read's source last among the writes to
+/// that register in the read's past. A cycle in these constraints is the bad pattern CyclicCF.
 pub(super) fn convergence(
     registers: &Registers,
     sources: &Sources,
@@ -200,8 +204,8 @@ pub(super) fn memory(
     orders.collect()
 }
 
-/// Checks PRAM. The witness for each session is an order of its operations and all writes, in which
-/// each of its reads returns the latest write.
+/// Checks PRAM. Each session has its own witness: an order of the session's operations and all
+/// writes. In that order, each of the session's reads returns the latest write.
 pub(super) fn pram(
     registers: &Registers,
     sources: &Sources,
@@ -260,10 +264,13 @@ fn as_seen(
 /// Returns a topological order and the transitive closure, or `None` if the constraints conflict.
 /// `edges` must already order the writes of each session.
 ///
-/// Two rules apply to the other writes to a read's register. A write that precedes the read also
-/// precedes the read's source. A write that follows the source also follows the read. The rules are
-/// applied until a fixed point is reached (Gibbons, Korach: *Testing Shared Memories*, SIAM J.
-/// Comput. 26(4), 1997).
+/// Let R be a read, S its source, and W another write to the same register:
+///
+/// * If W precedes R, then W also precedes S.
+/// * If W follows S, then W also follows R.
+///
+/// These rules are applied until a fixed point is reached (Gibbons, Korach: *Testing Shared
+/// Memories*, SIAM J. Comput. 26(4), 1997).
 fn forced(
     registers: &Registers,
     sources: &Sources,

@@ -146,7 +146,8 @@ impl<'a, S: Specification> Search<'a, S> {
             let mut added: Places = 0;
             loop {
                 let past = bits(added).fold(least | added, |past, other| past | self.pasts[other]);
-                // Skip duplicate pasts, and permutations that give the same causal order.
+                // Skip this past if another subset produces it too. Also skip it if the search
+                // reaches the same causal order by placing the operations in another sequence.
                 let is_new = past & others == added && !self.is_taken_late(place, past);
                 budget.spend()?;
                 if is_new && self.explanation(place, past, budget)?.is_some() {
@@ -167,8 +168,9 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(false)
     }
 
-    /// Whether the operation at `place` has a lower index than the last placed operation and does
-    /// not depend on it. The search can skip this order, because it also tries the opposite one.
+    /// Whether placing operation `place` now would put two independent operations in descending
+    /// index order. The search skips that order, because the ascending order is equivalent. Always
+    /// `false` for causal convergence, where the order matters.
     fn is_taken_late(&self, place: usize, past: Places) -> bool {
         let last = self.order.last();
         self.explained != Explained::InOneOrder

@@ -2,10 +2,12 @@
 //! Petersen, Spreitzer, Theimer, Welch: *Session Guarantees for Weakly Consistent Replicated Data*,
 //! PDIS 1994, section 3).
 //!
-//! A read's *source* is the write that it reads from. The check gives each read the smallest set of
-//! visible writes that contains its source and satisfies the guarantee, because a larger set would
-//! only add constraints. The guarantee needs a total order of the writes, the *arbitration
-//! order*, that places each read's source after all other visible writes to the same register.
+//! A read's *source* is the write that it reads from. The check has two steps:
+//!
+//! 1. For each read, compute the smallest set of visible writes that contains the source and
+//!    satisfies the guarantee. A larger set would only add constraints.
+//! 2. Find a total order of the writes, the *arbitration order*. Each read's source must come last
+//!    among the read's visible writes to the same register.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -20,13 +22,17 @@ pub enum Guarantee {
     ReadYourWrites,
     /// A read sees every write that an earlier read of its session saw.
     MonotonicReads,
-    /// A read that sees a write also sees the earlier writes of the writer's session, and those are
-    /// ordered before that write. On its own, this guarantee is weak: a read of a single register
-    /// need only return a value that was written, because it need not see any newer write.
+    /// If a session writes A and then B, A is ordered before B, and any read that sees B also sees
+    /// A.
+    ///
+    /// On its own, this guarantee is weak, because it never forces a read to see a newer write. A
+    /// read of a single register may return an arbitrarily old value.
     MonotonicWrites,
-    /// A read that sees a write also sees every write that the writer's earlier reads saw, and
-    /// those are ordered before that write. On its own, this guarantee is weak: it only forbids a
-    /// read of a single register to return a write that causally depends on that read.
+    /// If a session's read sees write A and the session then writes B, A is ordered before B. Any
+    /// read that sees B also sees A.
+    ///
+    /// On its own, this guarantee is weak. It imposes one rule on a read of a single register: the
+    /// returned write must not causally depend on the read itself.
     WritesFollowReads,
 }
 
@@ -77,8 +83,10 @@ pub(super) fn arbitrations(
     orders.collect()
 }
 
-/// The visible writes of each read. Returns `None` if a read sees a later write of its own session,
-/// or returns the initial value although it sees a write to its register.
+/// Computes the visible writes of each read. Returns `None` in either of these cases:
+///
+/// * A read sees a later write of its own session.
+/// * A read sees a write to its register, but returns the initial value.
 fn visible(
     guarantee: Guarantee,
     registers: &Registers,
@@ -149,8 +157,9 @@ fn always_ordered(
                 edges.extend(earlier.map(|earlier| (earlier, write)));
             }
         }
-        // Order each write after the sources of its session's earlier reads. The other writes that
-        // those reads saw need no edge, because this rule already orders them before the sources.
+        // If a session reads from write A and later writes B, add an edge from A to B. The read
+        // also sees the writes that A depends on, but those already precede A, so they need no edge
+        // to B.
         Guarantee::WritesFollowReads => {
             for write in writes {
                 for read in registers.earlier(write) {

@@ -44,10 +44,13 @@ impl<Q, A> Operation<Q, A> {
 /// The operations of all sessions, sorted by invocation time.
 ///
 /// Time is logical, and advances only when an invocation follows a response. A history therefore
-/// uses the fewest timestamps that represent its precedence order (Fishburn: *Interval Orders and
-/// Interval Graphs*, 1985, section 2). Histories with the same operations and the same precedence
-/// order compare equal, so a model checker treats them as one state. This may not hold after
-/// [`History::fail`], which removes an operation but does not turn back the clock.
+/// uses as few timestamps as possible (Fishburn: *Interval Orders and Interval Graphs*, 1985,
+/// section 2).
+///
+/// As a result, two histories compare equal if they have the same operations and the same
+/// precedence order, so a model checker treats them as one state. The exception is
+/// [`History::fail`]: it removes an operation without turning back the clock, so equivalent
+/// histories may then differ.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct History<Q, A> {
     operations: Vec<Operation<Q, A>>,

@@ -49,7 +49,7 @@ pub fn least_k<S: Specification>(
     operations: &[Call<S>],
     budget: Budget,
 ) -> Result<Least<u64>, Inapplicable> {
-    // A larger k cannot help: this one lets a read return any earlier write or the initial value.
+    // With k = `most`, a read may already return any earlier write or the initial value.
     let most = u32::try_from(operations.len() + 1).unwrap_or(u32::MAX);
     least(1, most.into(), |k| {
         let k = u32::try_from(k).ok().and_then(NonZeroU32::new);

@@ -5,9 +5,8 @@
 //! Linearizability is local (their theorem 1): a history is linearizable if and only if each
 //! object's subhistory is. Objects are therefore checked separately.
 //!
-//! The modules `zones` and `sets` check registers with unique values and grow-only sets directly.
-//! All other histories need a backtracking search. For a register, the search skips a write if its
-//! outcome is unknown and no operation can have observed it.
+//! Two cases need no search: the `zones` module checks registers with unique values, and the `sets`
+//! module checks grow-only sets. All other histories need a backtracking search.
 
 use alloc::vec::Vec;
 
@@ -51,16 +50,19 @@ pub(super) fn find<S: Specification>(
 
 /// The indices of the operations that the search must consider.
 ///
-/// For a register, this omits reads with an unknown outcome, and unobserved writes with an unknown
-/// outcome. A write is unobserved if, after its invocation, no read returned its value, no swap
-/// expected its value, and no swap failed. No response depends on such a write, so a linearization
-/// stays valid without it. Swaps with an unknown outcome are always kept.
+/// For a register, an operation with an unknown outcome is handled according to its kind:
+///
+/// * A read is omitted.
+/// * A swap is kept.
+/// * A write is kept only if a response may depend on it. That requires one of three events after
+///   the write's invocation: a read returns its value, a swap expects its value, or any swap fails.
 pub(super) fn seen<S: Specification>(specification: &S, operations: &[&Call<S>]) -> Vec<usize> {
     let all = || (0..operations.len()).collect();
     if specification.as_register().is_none() {
         return all();
     }
-    // When each value was last read or expected by a swap, and when a swap last failed.
+    // `last_seen` holds the last time that a read returned each value or a swap expected it.
+    // `last_failed` is the last time that any swap failed.
     let mut last_seen: HashMap<&S::Value, Moment> = HashMap::new();
     let mut last_failed: Option<Moment> = None;
     for call in operations {

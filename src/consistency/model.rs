@@ -15,12 +15,15 @@ use super::regular::Agreement;
 
 /// A consistency model, which defines the histories that count as correct.
 ///
-/// In these definitions, a *write* is an operation that changes the object, and a *read* is one
-/// that does not. An operation with an unknown outcome takes effect at some point or never.
-/// *Session order* orders the operations of one session: an operation precedes another if it
-/// returned before the other was invoked. An operation with an unknown outcome therefore precedes
-/// no other. An order *explains* a response if executing the operations sequentially in that order
-/// produces the response.
+/// The definitions use these terms:
+///
+/// * A *write* is an operation that changes the object. Any other operation is a *read*.
+/// * In *session order*, A precedes B if both belong to one session and A returned before B was
+///   invoked.
+/// * An operation with an *unknown outcome* takes effect at some point or never. It has not
+///   returned, so it precedes no operation in session order.
+/// * An order *explains* a response if executing the operations in that order produces the
+///   response.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Consistency {
     /// Each operation takes effect atomically at some point between its invocation and its
@@ -31,22 +34,22 @@ pub enum Consistency {
     /// (Lamport: *How to Make a Multiprocessor Computer That Correctly Executes Multiprocess
     /// Programs*, IEEE ToC C-28(9), 1979.)
     Sequential,
-    /// Causal consistency (CC). There is a causal order, a partial order that extends session
-    /// order, such that each response is explained by some order of the operation's causal past.
-    /// (Bouajjani, Enea, Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017,
-    /// section 3.)
+    /// Causal consistency (CC). Session order can be extended to a partial order, the *causal
+    /// order*. An operation's predecessors in the causal order are its *causal past*. For each
+    /// operation, some order of its causal past must explain its response. (Bouajjani, Enea,
+    /// Guerraoui, Hamza: *On Verifying Causal Consistency*, POPL 2017, section 3.)
     Causal,
     /// Causal convergence (CCv). The history is causally consistent, and all sessions agree on one
     /// total order of the writes. Executing an operation's causal past in that order explains its
     /// response. (Bouajjani et al. 2017; Burckhardt: *Principles of Eventual Consistency*, 2014.)
     CausalConvergence,
-    /// Causal memory (CM). The history is causal, and for each session a single order of its causal
-    /// past explains all its responses. (Bouajjani et al. 2017; Ahamad, Neiger, Burns, Kohli,
-    /// Hutto: *Causal Memory*, Distributed Computing 9, 1995.)
+    /// Causal memory (CM). The history is causally consistent. In addition, a single order of each
+    /// session's causal past explains all of that session's responses. (Bouajjani et al. 2017;
+    /// Ahamad, Neiger, Burns, Kohli, Hutto: *Causal Memory*, Distributed Computing 9, 1995.)
     CausalMemory,
-    /// Pipelined RAM. For each session, some order of its own operations and all other sessions'
-    /// writes respects session order and explains its responses. (Lipton, Sandberg: *PRAM: A
-    /// Scalable Shared Memory*, CS-TR-180-88, Princeton 1988.)
+    /// Pipelined RAM. Each session has an order of its own operations and all other sessions'
+    /// writes. This order respects session order, and explains the session's responses. (Lipton,
+    /// Sandberg: *PRAM: A Scalable Shared Memory*, CS-TR-180-88, Princeton 1988.)
     Pram,
     /// A session guarantee. Each read has a set of *visible* writes, which excludes the later
     /// writes of its own session. The read returns the visible write that comes last in the
@@ -138,9 +141,10 @@ impl Consistency {
         }
     }
 
-    /// The next weaker models: those directly below this one in the lattice of models, which omits
-    /// Δ-atomicity and k-atomicity. [`Consistency::ConsistentPrefix`] is ranked on the assumption
-    /// that one read can cover several registers.
+    /// The next weaker models, which lie directly below this model in the lattice.
+    ///
+    /// The lattice omits Δ-atomicity and k-atomicity. The position of
+    /// [`Consistency::ConsistentPrefix`] assumes that one read can cover several registers.
     pub fn weaker(self) -> Vec<Self> {
         use Arbitration::{OfAll, OfEach};
         use Guarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};

@@ -1,9 +1,9 @@
 //! Sequential consistency, PRAM and consistent prefix. Each requires a legal interleaving of
 //! *chains*. A chain is a sequence of operations, typically those of one session.
 //!
-//! The search backtracks like the linearizability search, but its candidates are the first unplaced
-//! operation of each chain. It memoises the position in each chain together with the state of each
-//! object.
+//! The search backtracks like the linearizability search. Each step chooses a chain, and places
+//! that chain's next operation. A memo table records each visited configuration: the position in
+//! every chain and the state of every object.
 //!
 //! For sequential consistency of registers with unique values, the search first computes a partial
 //! order that every legal interleaving must extend. That order is cheap to find and leaves few
@@ -193,7 +193,8 @@ fn linearization<S: Specification>(
     ))
 }
 
-/// Checks PRAM. Each session needs a legal order of its own operations and all other writes.
+/// Checks PRAM. Each session needs a legal order of its own operations and the writes of all other
+/// sessions.
 ///
 /// All sessions must agree on which writes with an unknown outcome took effect, so the search tries
 /// every subset of those writes.

@@ -1,10 +1,11 @@
 //! Histories of read/write registers, with values interned as integers.
 //!
-//! A read's *source* is the write that it reads from. If each value is written once, the sources
-//! are known, and checking a consistency model amounts to checking a graph for cycles. Otherwise
-//! any write of the same value may be the source, and it is enough that one choice of sources
-//! satisfies the model. This is valid because registers are data independent: they treat all values
-//! alike (Bouajjani et al. 2017, section 4).
+//! A read's *source* is the write that it reads from. Once the sources are known, checking a
+//! consistency model amounts to checking a graph for cycles.
+//!
+//! If a value is written more than once, a read can have several possible sources. The history then
+//! satisfies the model if at least one choice of sources does. This rule is valid because registers
+//! treat all values alike (*data independence*: Bouajjani et al. 2017, section 4).
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -65,8 +66,7 @@ pub(super) struct Registers {
 /// of the initial value.
 pub(super) type Sources = Vec<Option<usize>>;
 
-/// Orderings of the operations that prove that a history satisfies a model, or `None` if none
-/// exist.
+/// The orders of operations that prove a history correct. `None` means that no such orders exist.
 pub(super) type Orders = Option<Vec<Vec<usize>>>;
 
 impl Registers {
@@ -265,8 +265,9 @@ impl Registers {
         }
     }
 
-    /// Builds the counterexample for a read that has no possible source. It consists of the read
-    /// and any writes of the same value, all of which come later in the read's own session.
+    /// Builds the counterexample for a read that has no possible source: the read, plus any writes
+    /// of its value. Those writes cannot be sources, because they follow the read in its own
+    /// session.
     pub fn thin_air(&self, read: usize) -> Vec<usize> {
         let writes = self.writes_of(self.ops[read].object);
         let mut ops: Vec<usize> = writes

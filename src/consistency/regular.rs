@@ -18,10 +18,12 @@ pub enum Agreement {
     /// Weak regularity (MWRegWeak). Each read may order the writes differently, provided that the
     /// order respects real time. The read returns the last write before it in that order.
     None,
-    /// Strong regularity (MWRegWO, where WO means write order). All reads use the same order. Shao
-    /// et al. only require each pair of reads to agree on the writes that began before both
-    /// returned. That is equivalent, because these sets of writes are nested, so the order of the
-    /// largest set works for all reads.
+    /// Strong regularity (MWRegWO, where WO means write order). All reads use the same order of
+    /// writes.
+    ///
+    /// Shao et al. give an equivalent definition: any two reads must agree on the order of the
+    /// writes that began before both reads returned. Under that definition, the last read to return
+    /// agrees with every other read, so its order works for all reads.
     OnWrites,
 }
 
@@ -73,7 +75,8 @@ fn end(op: &Op) -> Moment {
     op.returned.unwrap_or(Moment::MAX)
 }
 
-/// Writes sorted by invocation time, with a running maximum of their response times, or vice versa.
+/// Writes sorted by one of their two timestamps (invocation or response), with a running maximum of
+/// the other timestamp.
 struct ByMoment(Vec<At>);
 
 /// An entry of [`ByMoment`]. `moment` is the sort key, `latest` is the running maximum, and `write`
@@ -131,9 +134,10 @@ fn weak(registers: &Registers) -> Finding {
     let mut reads_from = Vec::new();
     for read in registers.reads() {
         let op = &ops[read];
-        // `last` is the latest write to begin among those that precede the read. `source` is the
-        // latest to end among those that the read may have observed. The read is stale if `source`
-        // ended before `last` began.
+        // The read is stale if `source` ended before `last` began:
+        //
+        // * Of the writes that precede the read, `last` began last.
+        // * Of the writes that the read may have observed, `source` ended last.
         let last = ended.before(op.invoked).last();
         let writes = of_value.get(&op.value).map(|writes| writes.until(end(op)));
         let source = writes.and_then(<[At]>::last);
@@ -187,8 +191,8 @@ fn strong(registers: &Registers, sources: &Sources) -> Orders {
     Some(vec![order.into_iter().map(|place| writes[place]).collect()])
 }
 
-/// Finds an order in which each index `i` follows all other indices below `after[i]`, if one
-/// exists.
+/// Orders the indices so that each `i` follows every other index in `0..after[i]`. Returns `None`
+/// if no such order exists.
 fn each_after(after: &[usize]) -> Option<Vec<usize>> {
     let mut by_after: Vec<usize> = (0..after.len()).collect();
     by_after.sort_by_key(|thing| after[*thing]);

@@ -64,8 +64,8 @@ pub(super) struct Exhausted;
 pub(super) enum Found {
     /// A linearization, as indices into the input. It may omit operations with an unknown outcome.
     Order(Vec<usize>),
-    /// No linearization exists. Holds the index of the operation whose response blocked the search
-    /// at the furthest point it reached.
+    /// No linearization exists. The index identifies the operation whose response blocked the
+    /// search's furthest attempt.
     Stuck(usize),
 }
 
@@ -158,8 +158,8 @@ struct Search<'a, S: Specification> {
     /// outcome never returned, so its entry in `returns` is [`HEAD`].
     invocations: Vec<Place>,
     returns: Vec<Place>,
-    /// The result of [`twins`]. Equal requests with an unknown outcome are interchangeable, so the
-    /// search tries them only in invocation order.
+    /// For each operation, its twin: see [`twins`]. Operations with equal requests and unknown
+    /// outcomes are interchangeable, so the search tries them only in invocation order.
     twins: Vec<Option<usize>>,
     is_taken: Vec<bool>,
     /// The number of completed operations that are not yet placed.
@@ -243,8 +243,9 @@ impl<'a, S: Specification> Search<'a, S> {
             .step(state, &call.request, call.response.as_ref())
     }
 
-    /// Finds a completed read that can legally be placed next. A write of the current value would
-    /// not change the state either, but does not qualify, because its effect may be needed later.
+    /// Finds a completed read that is legal now. The search places such a read without trying
+    /// alternatives. This shortcut would be wrong for a write of the current value, because that
+    /// write may be needed later to restore the value.
     fn read_that_is_due(&self, from: Place) -> Option<usize> {
         self.candidates(from).find(|operation| {
             let call = self.operations[*operation];
@@ -294,8 +295,9 @@ impl<'a, S: Specification> Search<'a, S> {
         Ok(Taken::Nothing)
     }
 
-    /// If the object is a set, returns the adds and removes that the candidate reads need next. No
-    /// other operation with an unknown outcome is worth trying: see `SetProcedures::next_change`.
+    /// If the object is a set, returns the adds and removes that the candidate reads need next. The
+    /// search tries an operation with an unknown outcome only if its request is in this list.
+    /// `SetProcedures::next_change` explains why.
     fn needed_changes(&self) -> Option<Vec<S::Request>> {
         let set = self.specification.as_set()?;
         let candidates = self.candidates(self.next[HEAD]);
@@ -311,8 +313,7 @@ impl<'a, S: Specification> Search<'a, S> {
             && !matches!(self.event(self.next[place]), Some(Event::Invocation(_)))
     }
 
-    /// The memo table fingerprint of the configuration that placing `operation` would lead to.
-    /// `after` is the resulting state.
+    /// The key in the memo table once `operation` is placed and the object's state is `after`.
     fn entry(&self, operation: usize, after: &S::State) -> u128 {
         self.set ^ mark(operation) ^ self.fingerprints.of(after)
     }

@@ -1,9 +1,12 @@
 //! Linearizability of sets.
 //!
-//! A grow-only set can be checked without a search. When the reads are sorted by size, each must be
-//! a subset of the next. This chain fixes the order: every add of an element follows the reads that
-//! lack the element, and at least one add precedes the reads that contain it. The history is
-//! linearizable if and only if these constraints agree with the real-time order.
+//! A grow-only set needs no search, because its reads determine the order of the operations:
+//!
+//! * When the reads are sorted by size, each read must return a subset of the next read's elements.
+//! * A read that lacks an element precedes every add of that element.
+//! * A read that contains an element follows at least one add of that element.
+//!
+//! The history is linearizable if and only if these constraints agree with the real-time order.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -19,9 +22,10 @@ type Linearized = Result<Vec<usize>, Vec<usize>>;
 
 /// Procedures for a set with states `T`, requests `Q` and responses `A`.
 pub trait SetProcedures<T, Q, A> {
-    /// Decides linearizability without a search. Elements that are ever removed are ignored. If
-    /// there are any, this can still find a violation, but returns `None` instead of a
-    /// linearization.
+    /// Decides linearizability without a search, for a history that has no removes.
+    ///
+    /// If the history has removes, the check covers only the elements that are never removed. It
+    /// then returns a violation if it finds one, and `None` otherwise.
     fn linearize(&self, operations: &[&Operation<Q, A>]) -> Option<Linearized>;
 
     /// Finds the smallest element on which `state` and a read's `response` disagree, and returns
@@ -32,9 +36,11 @@ pub trait SetProcedures<T, Q, A> {
     /// request, instead of every subset of the unknown operations.
     fn next_change(&self, state: &T, response: &A) -> Option<Q>;
 
-    /// Hides an element from the reads in the subhistory `part` if it is added or removed in the
-    /// full history `all`, but not in `part`. This cannot introduce a violation, because a correct
-    /// history stays correct when it is restricted to some of its elements.
+    /// Hides omitted elements from the reads in the subhistory `part`. An element is *omitted* if
+    /// the full history `all` adds or removes the element, but `part` does neither.
+    ///
+    /// Hiding cannot create a violation: a correct history is correct for any subset of its
+    /// elements.
     fn project(&self, all: &[Operation<Q, A>], part: &mut [Operation<Q, A>]);
 }
 
@@ -120,8 +126,9 @@ struct Chain<'a, V> {
     points: Vec<(Moment, usize)>,
 }
 
-/// A lower bound on an operation's linearization point: the invocation time and the index of the
-/// last operation to be invoked among those that must precede it.
+/// A lower bound on the linearization point of an operation X. Of the operations that must precede
+/// X, the one invoked last sets the bound. The pair holds that operation's invocation time and
+/// index.
 type Bound = Option<(Moment, usize)>;
 
 impl<'a, V: Hash + Ord> Chain<'a, V> {
@@ -129,8 +136,7 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
     fn order(mut self, reads: &[(usize, Vec<&'a V>)]) -> Linearized {
         let mut bound: Bound = None;
         let mut previous: Option<&(usize, Vec<&V>)> = None;
-        // The lower bound shared by all reads that returned the same set. They may come in any
-        // order.
+        // Reads that returned the same set may come in any order, so they share this lower bound.
         let mut after_adds: Bound = None;
         for read in reads {
             let (at, elements) = read;
@@ -152,8 +158,8 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
                 after_adds = bound;
             }
             if let Err(cause) = self.place(*at, after_adds) {
-                // If the conflict is with a read of a smaller set, include an element that only the
-                // current read contains, to show why the other read must come first.
+                // If `cause` is a read of a smaller set, the counterexample must show why `cause`
+                // comes first. Include an element that the current read has and `cause` lacks.
                 let lacked = reads.iter().find(|(at, _)| *at == cause);
                 let lacked = lacked.and_then(|(_, smaller)| difference(elements, smaller).pop());
                 return Err(self.witness(cause, Some(*at), [lacked, None]));
@@ -192,8 +198,8 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
         Ok(())
     }
 
-    /// Gives the operation with index `at` the earliest linearization point that `bound` allows. If
-    /// it had already returned by then, fails with the index of the operation that set the bound.
+    /// Gives operation `at` the earliest linearization point that `bound` allows. Fails if the
+    /// operation returned before the bound. The error is the index stored in `bound`.
     fn place(&mut self, at: usize, bound: Bound) -> Result<(), usize> {
         let call = self.operations[at];
         let (earliest, cause) = bound.unwrap_or((0, at));
@@ -204,8 +210,11 @@ impl<'a, V: Hash + Ord> Chain<'a, V> {
         Ok(())
     }
 
-    /// Builds a counterexample from the conflicting operations `cause` and `read`. It also includes
-    /// every add of the given `elements`, and of the element that `cause` adds, if any.
+    /// Builds a counterexample that consists of:
+    ///
+    /// * the conflicting operations `cause` and `read`
+    /// * every add of the given `elements`
+    /// * if `cause` is an add, every other add of the same element
     fn witness(&self, cause: usize, read: Option<usize>, elements: [Option<&V>; 2]) -> Vec<usize> {
         let of_cause = element(self.operations[cause]);
         let elements = elements.into_iter().chain([of_cause]).flatten();

@@ -35,8 +35,8 @@ pub trait Specification {
         response: Option<&Self::Response>,
     ) -> Option<Self::State>;
 
-    /// The number of values in a state. Override this if states can be large: a search limits its
-    /// memory use by deducting the size of each large state that it saves from its budget.
+    /// The number of values in a state. Override this if states can be large. When a search saves a
+    /// large state, it deducts this size from its budget, which limits its memory use.
     fn size(&self, _state: &Self::State) -> usize {
         1
     }
@@ -54,17 +54,19 @@ pub trait Specification {
         None
     }
 
-    /// Shrinks a history by removing independent parts of the object, such as keys or elements.
-    /// Parts are numbered in order of first use, and `_parts` selects the ones to remove. Returns
-    /// `None` if it selects none. Every legal sequence of operations must stay legal.
+    /// Shrinks a history by removing independent parts of the object, such as keys or elements. The
+    /// removal must keep every legal sequence of operations legal.
+    ///
+    /// Parts are numbered in order of first use, and `_parts` is the range to remove. Returns
+    /// `None` if no part is in that range.
     #[doc(hidden)]
     fn without_parts(&self, _: &[Call<Self>], _parts: Range<usize>) -> Option<Vec<Call<Self>>> {
         None
     }
 
-    /// Shrinks a history by removing the given number of rounds from its start, or returns `None`
-    /// if it has too few. A round restores the initial state, like acquiring and releasing a mutex.
-    /// A linearizable history must stay linearizable.
+    /// Shrinks a history by removing its first `_rounds` rounds. A *round* is a sequence of
+    /// operations that restores the initial state, such as an acquire and a release of a mutex. The
+    /// removal must preserve linearizability. Returns `None` if the history has too few rounds.
     #[doc(hidden)]
     fn without_rounds(&self, _: &[Call<Self>], _rounds: usize) -> Option<Vec<Call<Self>>> {
         None

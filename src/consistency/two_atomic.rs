@@ -1,11 +1,15 @@
 //! Checks 2-atomicity by limited backtracking, given that each read has only one possible source
 //! (Golab, Hurwitz, Li: *On the k-Atomicity-Verification Problem*, ICDCS 2013).
 //!
-//! The order is built backwards, by choosing a last write among those that precede no other write
-//! in real time. Reads that begin after this write ends must return its value or that of the
-//! previous write. A read of a different value therefore determines the previous write, which may
-//! in turn determine the one before. If this chain ends without a conflict, its writes and their
-//! reads do not constrain the remaining operations, so the choice never has to be undone.
+//! The search builds the order backwards:
+//!
+//! 1. Choose a last write W. W must precede no other remaining write in real time.
+//! 2. Examine the reads that begin after W ends. Each must read from W or from the write just
+//!    before W. A read that does not return W's value therefore determines the previous write.
+//! 3. Repeat step 2 for the previous write, until no further write is determined.
+//!
+//! If no conflict arises, the placed writes and their reads do not constrain the remaining
+//! operations. The search then never has to undo the choice of W.
 
 use alloc::collections::BTreeSet;
 use alloc::vec;
@@ -148,7 +152,7 @@ impl<'a> Rest<'a> {
         rest
     }
 
-    /// The read's invocation time, shifted by one like those of writes.
+    /// The read's invocation time plus one. Time 0 is reserved for the write of the initial value.
     fn invoked(&self, read: usize) -> Moment {
         self.registers.ops[read].invoked.saturating_add(1)
     }

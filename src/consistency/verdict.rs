@@ -49,14 +49,19 @@ impl Explanation {
     }
 }
 
-/// A counterexample: a subhistory that violates the model, no matter which of the omitted
-/// operations are added back. It therefore explains why the whole history violates the model. For a
-/// mutex, it may also omit equal numbers of initial acquires and releases, which cancel out.
+/// A counterexample: a subhistory that shows why the whole history violates the model. The
+/// violation remains if any of the omitted operations are added back.
+///
+/// A counterexample for a mutex may also omit the first n acquires and the first n releases, which
+/// cancel out.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub struct Violation<S: Specification> {
-    /// The operations, in simplified form. An operation that returned after the violation is given
-    /// an unknown outcome. A compare-and-swap becomes a write if the write of its expected value is
-    /// omitted. Omitted elements and keys are removed from set reads and multi-register operations.
+    /// The operations, with these simplifications:
+    ///
+    /// * An operation that returned after the violation has an unknown outcome.
+    /// * A compare-and-swap becomes a plain write if the write of its expected value is omitted.
+    /// * A read of a set does not list omitted elements.
+    /// * A multi-register operation does not list omitted keys.
     pub operations: Vec<Call<S>>,
 }
 
@@ -71,8 +76,9 @@ pub(super) enum Finding {
 pub(super) enum WrongPart {
     /// The operations with these indices.
     Operations(Vec<usize>),
-    /// The prefix that ends with this operation's response. It must be checked again on its own: a
-    /// compare-and-swap that fails later is still pending in the prefix, so it could succeed there.
+    /// The prefix that ends with this operation's response. The caller must check that the prefix
+    /// alone is a violation. If a swap fails after the prefix ends, its outcome is unknown within
+    /// the prefix, and treating it as successful may make the prefix correct.
     UntilReturn(usize),
     /// All operations.
     Everything,

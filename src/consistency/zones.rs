@@ -1,13 +1,19 @@
 //! Checks a register for linearizability without a search, if no value is written more than once.
 //!
 //! A value's *cluster* consists of its write and the reads that return it. The cluster's *zone* is
-//! the interval between the earliest return and the latest invocation of these operations. If the
-//! return comes first, the zone is *forward*, and the register must hold the value throughout it.
-//! Otherwise the zone is *backward*, and all the operations are in progress throughout it.
+//! the interval between the cluster's earliest return and its latest invocation.
 //!
-//! A history is linearizable if and only if no read precedes the write of its value, no two forward
-//! zones overlap, and no backward zone lies inside a forward one (Gibbons, Korach: *Testing Shared
-//! Memories*, SIAM J. Comput. 26(4), 1997, theorem 4.2).
+//! * In a *forward* zone, the return comes first. The register must hold the value throughout the
+//!   zone.
+//! * Any other zone is *backward*. All of the cluster's operations are in progress throughout the
+//!   zone.
+//!
+//! A history is linearizable if and only if it meets three conditions (Gibbons, Korach: *Testing
+//! Shared Memories*, SIAM J. Comput. 26(4), 1997, theorem 4.2):
+//!
+//! 1. No read precedes the write of its value.
+//! 2. No two forward zones overlap.
+//! 3. No backward zone lies inside a forward zone.
 
 use alloc::vec;
 use alloc::vec::Vec;

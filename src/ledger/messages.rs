@@ -43,8 +43,8 @@ pub enum Message<M> {
 pub enum Timer<T> {
     /// A timer of the atomic commit protocol.
     Commitment(T),
-    /// Aborts a transaction that has not reached the voting phase in time. The coordinator sets it
-    /// while waiting for the shards' acknowledgements, and a shard while waiting for Prepare.
+    /// Aborts a transaction that has not reached the voting phase in time. On the coordinator, this
+    /// timer limits the wait for acknowledgements. On a shard, it limits the wait for Prepare.
     Work(TransactionId),
     /// The coordinator resends the work to the shards that have not acknowledged it.
     Resend(TransactionId),

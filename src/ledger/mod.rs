@@ -15,9 +15,11 @@
 //! ```
 //!
 //! A shard's *work* is its part of the transfer. If an account is locked or has insufficient funds,
-//! the shard declines the work and the transaction aborts. No process remembers such a transaction,
-//! unless a shard that received Work misses the Abandon message and aborts unilaterally.
-//! Transactions never wait for locks, so they cannot deadlock.
+//! the shard declines the work and the transaction aborts. Transactions never wait for locks, so
+//! they cannot deadlock.
+//!
+//! Normally, no process remembers a declined transaction. The exception is a shard that receives
+//! Work, misses the coordinator's Abandon message, and then aborts unilaterally.
 //!
 //! # Guarantees
 //!

@@ -15,8 +15,8 @@ use crate::protocol::DiskState;
 pub enum Record<R> {
     /// A record of the atomic commit protocol.
     Commitment(R),
-    /// A shard's part of a transaction. Written lazily, but still durable before the shard votes
-    /// Yes, because it precedes the forced Prepared record.
+    /// A shard's part of a transaction. This record is lazy, but the forced Prepared record follows
+    /// it. Both are therefore durable before the shard votes Yes.
     Work {
         /// The transaction.
         transaction: TransactionId,

@@ -44,8 +44,8 @@ pub(super) struct InRole<'a, P: Protocol, T> {
 impl<P: AtomicCommit, T> Step<'_, Ledger<P>, InRole<'_, P, T>> {
     /// Passes an input to the atomic commit protocol, and returns that protocol's outputs.
     ///
-    /// The outputs are returned before this step's records are durable. The caller may still act on
-    /// them, because any effects that it adds are queued behind those records.
+    /// The caller may act on the outputs at once, although this step's records are not yet durable.
+    /// That is safe because the caller's effects are queued behind the records.
     #[must_use]
     pub(super) fn commitment(&mut self, input: Input<P>) -> Vec<atomic_commit::Output> {
         let mut own = EffectList::new();

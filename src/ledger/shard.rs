@@ -143,7 +143,7 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
                 atomic_commit::Output::Decided(transaction, decision) => {
                     self.on_decided(transaction, decision);
                 }
-                // These only answer the shard's own requests, and do not affect the accounts.
+                // These outputs respond to the shard's own requests, and change no account.
                 atomic_commit::Output::Working(_)
                 | atomic_commit::Output::Begun(_)
                 | atomic_commit::Output::Refused(..) => {}
@@ -151,9 +151,9 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Restores the balances and the pending work, and starts the atomic commit protocol, which
-    /// reports the prepared and decided transactions. No other transaction survives a crash, so the
-    /// shard drops the work that is still unprepared.
+    /// Restores the balances and the pending work, and starts the atomic commit protocol. The
+    /// protocol reports which transactions were prepared or decided before the crash. The shard
+    /// drops the work of all other transactions.
     fn start(&mut self, durable: Durable<P::Durable>) {
         self.state.role.balances = durable.balances;
         for (transaction, changes) in durable.work {
@@ -167,8 +167,9 @@ impl<P: AtomicCommit> ShardStep<'_, P> {
         }
     }
 
-    /// Locks the accounts and logs the changes, if all of them are possible. A transaction's
-    /// changes arrive in one message, so that the shard can redo all of them after a crash.
+    /// Locks the accounts and logs the changes, or declines if any change is impossible. `changes`
+    /// is the shard's whole part of the transaction, so one record suffices to redo it after a
+    /// crash.
     fn work(&mut self, transaction: TransactionId, changes: Vec<Change>) -> Result<(), Obstacle> {
         let shard = &*self.state.role;
         if shard.work.contains_key(&transaction) {

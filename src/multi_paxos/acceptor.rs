@@ -72,8 +72,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, accepted);
     }
 
-    /// The last slot up to which this log is known to match that of the leader of `ballot`. Each
-    /// slot up to there is either known to be chosen, or was accepted in that ballot.
+    /// The last slot of the log prefix that is known to match the leader's log. A slot matches if
+    /// this server knows that the slot is chosen, or accepted it in the leader's `ballot`.
     pub(super) fn acknowledged(&self, ballot: Ballot) -> Slot {
         let acknowledges = |accepted| self.protocol.rules.acknowledges(accepted, ballot);
         self.state.log.end_of_run(self.state.commit, acknowledges)
@@ -99,9 +99,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         true
     }
 
-    /// Raises the promised ballot to `ballot`, and stops leading or campaigning (§2.2). One message
-    /// may raise it by at most [`RAISE_MAX`]. Returns `false` if this limit leaves it below
-    /// `ballot`.
+    /// Raises the promised ballot towards `ballot`, by at most [`RAISE_MAX`] per message, and stops
+    /// leading or campaigning (§2.2). Returns `false` if `ballot` is too far ahead to reach.
     pub(super) fn promise(&mut self, phase: Phase, ballot: Ballot) -> bool {
         let before = self.state.promised;
         let reached = ballot.min(before + RAISE_MAX);

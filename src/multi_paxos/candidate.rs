@@ -13,7 +13,7 @@ use crate::replicated_log::{Entries, StateMachine, size};
 const LONG_DOWNLOAD: usize = 16;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
-    /// Handles an election timeout. Starts a pre-vote if enabled, and phase 1 otherwise.
+    /// Handles an election timeout. Starts a pre-vote, or starts phase 1 if PreVote is disabled.
     pub(super) fn campaign(&mut self) {
         if !self.protocol.has_pre_vote {
             return self.prepare();
@@ -30,7 +30,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     }
 
     /// Handles a pre-vote request without changing any state. `held` identifies the votes in the
-    /// pre-candidate's log, if it has reported them.
+    /// sender's log. It is `None` if the request does not report those votes.
     pub(super) fn on_request_pre_vote(
         &mut self,
         from: ProcessId,
@@ -114,8 +114,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles a keep-alive from an acceptor whose large promise is still in transit. A candidate
-    /// has all servers restart their election timers. A leader counts the sender as alive.
+    /// Handles a keep-alive from an acceptor whose large promise is still in transit. If this
+    /// server awaits the promise, it makes all servers restart their election timers. If this
+    /// server already leads, it counts the acceptor as alive.
     pub(super) fn on_promising(&mut self, from: ProcessId, ballot: Ballot) {
         if self.awaits_promise(from, ballot) {
             self.postpone_campaign();
@@ -143,9 +144,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             && (self.protocol.rules).counts_promise(self.state.promised, ballot)
     }
 
-    /// Merges the votes that an acceptor reports. This is safe even if its promise never completes:
-    /// the highest vote among a quorum plus further acceptors still satisfies Lamport's invariant
-    /// P2c.
+    /// Merges the votes that an acceptor reports. Merging is safe even if the rest of the promise
+    /// never arrives. The candidate then adopts the highest vote from a superset of a quorum, which
+    /// still satisfies Lamport's invariant P2c.
     pub(super) fn on_promise(
         &mut self,
         from: ProcessId,

@@ -78,9 +78,11 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.peers().for_each(|peer| self.send_ahead(peer));
     }
 
-    /// Handles the report that the leader's votes are durable up to `slot`. The report cannot be
-    /// left over from an earlier ballot: those votes were written before this ballot's promise, so
-    /// they were reported durable before Prepare was sent.
+    /// Handles the report that the leader's votes are durable up to `slot`.
+    ///
+    /// The report always belongs to the current ballot. Records become durable in order, and this
+    /// server sent Prepare only after its own promise was durable. All reports for earlier ballots
+    /// had arrived by then.
     pub(super) fn on_durable(&mut self, slot: Slot) {
         if let Role::Leader(leader) = &mut self.state.role {
             leader.durable = leader.durable.max(slot);
@@ -201,9 +203,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles the heartbeat timer. A leader sends heartbeats, or steps down if it has lost contact
-    /// with a quorum (Raft thesis §6.2). On any other server, the timer means that the leader or
-    /// candidate has been silent for the minimum election timeout, so the server forgets it.
+    /// Handles the heartbeat timer.
+    ///
+    /// * A leader sends heartbeats, or steps down if it has lost contact with a quorum (Raft thesis
+    ///   §6.2).
+    /// * Any other server forgets its current leader or candidate, which has now been silent for
+    ///   the minimum election timeout.
     pub(super) fn on_heartbeat(&mut self) {
         let Role::Leader(leader) = &mut self.state.role else {
             return self.become_follower(None);

@@ -9,8 +9,8 @@ use crate::replicated_log::{
 };
 
 /// A server persists its commit index whenever it commits at least this many bytes at once.
-/// Otherwise a restart could make it forget that these slots are chosen, and it would have to
-/// download a whole snapshot if the leader had compacted them.
+/// Otherwise the server could forget, in a restart, that the slots are chosen. If the leader had
+/// compacted those slots, the server would then need a whole snapshot.
 const MARKED_BYTES: usize = 1 << 12;
 
 impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {

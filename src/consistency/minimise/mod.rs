@@ -2,12 +2,12 @@
 //!
 //! Removing operations can create a spurious violation, for example by removing the write that a
 //! read saw. A smaller history is therefore accepted only if its violation implies that the whole
-//! history violates the model too. Both stages preserve this implication:
+//! history violates the model too. Minimisation has two stages, which both follow this rule:
 //!
-//! 1. [`projection`] applies transformations under which every correct history stays correct.
-//! 2. Further operations are removed, because stage 1 leaves many writes if values repeat.
-//!    [`optional`] does this for linearizability and Δ-atomicity, on any object. [`sources`] does
-//!    it for the other models, on registers only.
+//! 1. The [`projection`] module applies transformations that keep every correct history correct.
+//!    This stage leaves many writes if values repeat.
+//! 2. A second module removes more operations. [`optional`] handles linearizability and
+//!    Δ-atomicity, on any object. [`sources`] handles the other models, on registers only.
 
 mod optional;
 mod projection;
@@ -33,7 +33,8 @@ const ATTEMPTS: u64 = 4;
 /// Returns the violating part of a history, or `None` if the history is correct or undecided.
 type IsWrong<'a, S> = dyn FnMut(&[Call<S>]) -> Result<Option<WrongPart>, Exhausted> + 'a;
 
-/// Runs both stages. Each gets the full `budget`, and keeps its progress if the budget runs out.
+/// Shrinks a violation in two stages: `projection`, then either `optional` or `sources`. Each stage
+/// gets the full `budget`, and keeps its progress if the budget runs out.
 pub(super) fn minimise<S: Specification>(
     consistency: Consistency,
     specification: &S,
@@ -52,8 +53,9 @@ pub(super) fn minimise<S: Specification>(
             })
         }
     };
-    // Under these models, a swap may succeed in one session's view and fail in another's. It may
-    // thus observe several writes, so writes cannot be removed safely.
+    // Removing writes is sound only if each operation observes at most one write. Under these
+    // models, a swap can observe several: it may succeed in one session's view and fail in
+    // another's.
     let has_loose_swaps = matches!(
         consistency,
         Pram | Causal | CausalConvergence | CausalMemory
@@ -88,7 +90,8 @@ pub(super) fn minimise<S: Specification>(
     Violation { operations }
 }
 
-/// Tests whether the operations marked `true` violate the model, whichever others are added back.
+/// Tests whether the operations marked `true` violate the model, even if any subset of the other
+/// operations is added back.
 type Suffices<'a> = dyn FnMut(&[bool]) -> Result<bool, Exhausted> + 'a;
 
 /// Sets `kept[i]` to `false` for as many indices in `candidates` as possible, trying early ones

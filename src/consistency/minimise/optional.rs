@@ -1,12 +1,12 @@
 //! Shrinks a linearizability violation by omitting operations. This works for any kind of object.
 //!
-//! An omitted operation stays in the search as an *optional* one: it takes effect between its
-//! invocation and its response, or not at all. If the search still finds no linearization, the kept
-//! operations violate linearizability whichever omitted ones are added back. The search covers all
-//! these subsets at once by tracking the set of possible object states.
+//! The *kept* operations must violate linearizability even if any subset of the omitted operations
+//! is added back. One search checks all these subsets at once. It treats each omitted operation as
+//! *optional*: the operation takes effect between its invocation and its response, or not at all.
+//! The search therefore tracks a set of possible object states.
 //!
-//! The result can be hard to understand: it may show a stale read without the write that it read
-//! from. A few omitted operations are therefore added back as *context*.
+//! The kept operations alone can be hard to understand. For example, they may include a stale read
+//! but not the write of its value. A few omitted operations are therefore added back as *context*.
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -28,11 +28,11 @@ type StateId = u32;
 
 const INITIAL: StateId = 0;
 
-/// A wildcard for all states, which replaces a set of states that grows too large. This
-/// approximation may hide a violation, but never creates one.
+/// A wildcard that stands for all states. The search substitutes it for a set of states that grows
+/// too large. This approximation may hide a violation, but never creates one.
 const ANY: StateId = StateId::MAX;
 
-/// The size of the largest set of states that the search tracks.
+/// The search replaces a set of more than this many states with `ANY`.
 const STATES_MAX: usize = 1 << 10;
 
 /// `add_cheapest_run` prunes its candidate runs when it has more than this many.
@@ -60,8 +60,8 @@ pub(super) fn needed<S: Specification>(
     let indices: Vec<usize> = indices.collect();
     let suffices = |kept: &[bool], initial, budget: &mut Budget| {
         budget.spend_all(operations.len() / 8 + 1)?;
-        // If the search starts from `ANY`, skip the operations that precede all kept ones. They are
-        // optional, so they cannot narrow the set of possible states.
+        // A search from `ANY` skips the operations that returned before the first kept operation
+        // began. The skipped operations are optional, so the state would still be `ANY` after them.
         let starts = (0..kept.len()).filter(|at| kept[*at] && initial == ANY);
         let start = starts.map(|at| operations[at].invoked).min().unwrap_or(0);
         let is_late = |at: &&usize| operations[**at].returned.is_none_or(|it| it >= start);
@@ -97,8 +97,11 @@ pub(super) fn needed<S: Specification>(
         .unwrap_or_else(|| with_all_candidates(specification, operations, kept))
 }
 
-/// Adds context to `kept`, so that the kept operations are legal until the last response. The
-/// context also shows how to reach a state in which that response would have been legal.
+/// Adds omitted operations back to `kept`, to make the violation easier to understand. The added
+/// operations have two purposes:
+///
+/// * They make every kept response legal, except for the last response.
+/// * They show how the object could reach a state in which the last response is legal.
 fn with_context<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -117,8 +120,8 @@ fn with_context<S: Specification>(
     before.push(operations[last].clone());
 
     kept[last] = false;
-    // Make the kept operations legal, and add those that would justify the last response. The
-    // additions may need context of their own, so repeat the first step.
+    // Pass 1 makes the kept operations legal. Pass 2 adds operations that would justify the last
+    // response. Pass 3 makes those added operations legal too.
     for goal in [None, Some(operations.len()), None] {
         let table = Table::new(specification, &before);
         add_cheapest_run(&table, order, &mut kept, goal, &mut budget)?;
@@ -146,10 +149,13 @@ fn with_all_candidates<S: Specification>(
     kept
 }
 
-/// Finds a *run*, a legal subsequence of `order`, and adds its operations to `kept`. It prefers
-/// runs that add few operations, and breaks ties in favour of later operations. If `goal` is the
-/// index of an operation, that operation must be legal after the run. Otherwise the run must
-/// contain every kept operation. Returns `None` if no run is found.
+/// Finds a *run* (a legal subsequence of `order`), and adds its operations to `kept`.
+///
+/// * If `goal` is `Some(i)`, operation `i` must be legal after the run.
+/// * If `goal` is `None`, the run must contain every kept operation.
+///
+/// Prefers the run that adds the fewest operations. In a tie, later operations win. Returns `None`
+/// if no run is found.
 fn add_cheapest_run(
     transitions: &dyn Transitions,
     order: &[usize],
@@ -157,8 +163,8 @@ fn add_cheapest_run(
     goal: Option<usize>,
     budget: &mut Budget,
 ) -> Option<()> {
-    // `runs` maps each state to the cost and the last link of the cheapest run that reaches it.
-    // Runs are linked lists: each entry of `links` is (operation, index of the previous link).
+    // For each state, `runs` holds the cheapest run to that state, as (cost, last link). A run is a
+    // linked list: each entry of `links` is (operation, index of the previous link).
     let mut runs: BTreeMap<StateId, (usize, Option<usize>)> = [(INITIAL, (0, None))].into();
     let mut links: Vec<(usize, Option<usize>)> = Vec::new();
     let is_goal = |state| goal.is_some_and(|goal| transitions.after(state, goal).is_some());
@@ -196,7 +202,7 @@ fn add_cheapest_run(
 
 /// An object's transition function, type-erased so that the searches are compiled only once.
 trait Transitions {
-    /// The state after applying the operation at index `operation`, or `None` if it is illegal.
+    /// Applies the operation with the given index. Returns `None` if the operation is illegal.
     fn after(&self, state: StateId, operation: usize) -> Option<StateId>;
 }
 
@@ -269,8 +275,8 @@ impl<S: Specification> Transitions for Table<'_, S> {
 struct Relaxed<'a> {
     transitions: &'a dyn Transitions,
     initial: StateId,
-    /// How many more transitions may be computed, or `None` once the limit is exceeded. From then
-    /// on every step fails, so the result of the search must be discarded.
+    /// How many more transitions the search may compute. `None` means that the search exceeded its
+    /// limit. Every later step then fails, so the caller must discard the search's result.
     work: Cell<Option<u64>>,
 }
 

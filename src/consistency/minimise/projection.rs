@@ -1,8 +1,12 @@
 //! Shrinks a violation by transformations under which every correct history stays correct.
 //!
-//! Each transformation removes one of the following: a suffix of the history, some reads, all
-//! operations on one register value, independent parts of an object (such as keys or elements), or
-//! the first acquire-release rounds of a mutex.
+//! Each transformation removes one of the following:
+//!
+//! * a suffix of the history
+//! * some reads
+//! * all operations on one register value
+//! * independent parts of an object, such as keys or elements
+//! * the first acquire-release rounds of a mutex
 
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -30,8 +34,8 @@ pub(super) struct Projection<'a, 'b, S: Specification> {
     pub is_wrong: &'a mut IsWrong<'b, S>,
 }
 
-/// Removes a range of items, such as the third to fifth read, from a history. Returns `None` if it
-/// cannot, for example because the range starts after the last item.
+/// Removes a range of items from a history, such as the third to fifth read. Returns `None` if the
+/// removal is impossible, for example because the history has only two reads.
 type Without<S> = fn(&S, &[Call<S>], Range<usize>) -> Option<Vec<Call<S>>>;
 
 impl<S: Specification> Projection<'_, '_, S> {
@@ -80,8 +84,9 @@ impl<S: Specification> Projection<'_, '_, S> {
         Ok(())
     }
 
-    /// Reduces the history to `part` if that alone is a violation. The check is needed because
-    /// truncating a history can drop a failed swap's response, which allows the swap to succeed.
+    /// Reduces the history to `part`, if `part` still violates the model. Truncation can remove a
+    /// violation: if a failed swap loses its response, the checker may assume that the swap
+    /// succeeded.
     fn cut_to(&mut self, part: &WrongPart) -> Result<(), Exhausted> {
         let smaller = part_of(self.specification, &self.operations, part);
         if (self.is_wrong)(&smaller)?.is_some() {

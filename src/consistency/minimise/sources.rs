@@ -1,9 +1,11 @@
 //! Shrinks a violation on registers by omitting writes. This works for any consistency model.
 //!
-//! A correct history stays correct without the writes that no operation observed, and an operation
-//! observes at most one write, its *source*. So if the whole history were correct, adding back at
-//! most one source per kept operation would give a correct history. This module omits writes only
-//! if every such choice of sources still violates the model.
+//! An operation observes at most one write, its *source*. Omitting a source could create a spurious
+//! violation. This module therefore tries every way to add back at most one source per kept
+//! operation. It omits writes only if all the resulting histories violate the model.
+//!
+//! This test is sound because a correct history stays correct without its unobserved writes. If the
+//! whole history were correct, one of the resulting histories would be correct too.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -18,9 +20,11 @@ const CHOICES_MAX: usize = 1 << 16;
 /// This stage is skipped if the history has more than this many (write, other operation) pairs.
 const PAIRS_MAX: usize = 1 << 22;
 
-/// Returns whether to keep each operation. It keeps those that the violation needs, and a write
-/// that each may have observed. If `keeps_overlapping` is set, it also keeps writes that overlap a
-/// read.
+/// Returns whether to keep each operation. The following operations are kept:
+///
+/// * the operations that the violation needs
+/// * one possible source for each read or swap
+/// * if `keeps_overlapping` is set, every write that overlaps a read
 pub(super) fn needed<S: Specification>(
     specification: &S,
     operations: &[Call<S>],
@@ -78,8 +82,9 @@ pub(super) fn needed<S: Specification>(
     kept
 }
 
-/// Whether the kept operations violate the model for every choice of sources to add back. For each
-/// read or swap, `sources` lists the writes that it may have observed.
+/// Whether the kept operations still violate the model when sources are added back. `sources` lists
+/// the possible sources of each read or swap. The check tries every combination that takes at most
+/// one write from each list.
 fn is_wrong_with_any_sources(
     kept: &[bool],
     sources: &[Vec<usize>],

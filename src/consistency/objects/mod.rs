@@ -21,7 +21,8 @@ pub use queue::{Queue, QueueRequest, QueueResponse};
 pub use register::{Register, RegisterRequest, RegisterResponse};
 pub use set::{Set, SetRequest, SetResponse};
 
-/// Deduplicates `items` and returns those at the positions `numbers`, or `None` if there are none.
+/// Numbers the distinct `items` from 0, and returns the items in the range `numbers`. Returns
+/// `None` if the range selects no item.
 fn numbered<T: Copy + Eq + Hash>(
     items: impl Iterator<Item = T>,
     numbers: Range<usize>,

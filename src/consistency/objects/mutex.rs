@@ -53,9 +53,11 @@ impl Specification for Mutex {
         None
     }
 
-    /// For each round, removes the acquire and the release that return earliest. This preserves
-    /// linearizability: if a linearization begins with a different acquire, that acquire returns no
-    /// earlier, so it can take the place of the removed one. The same holds for releases.
+    /// For each round, removes the earliest acquire and the earliest release, by return time.
+    ///
+    /// A linearizable history stays linearizable. Suppose that acquire A is removed, but the
+    /// linearization begins with acquire B. B returns no earlier than A, so B can move to A's
+    /// position. The same argument applies to releases.
     fn without_rounds(&self, calls: &[Call<Self>], rounds: usize) -> Option<Vec<Call<Self>>> {
         let mut kept = Vec::from_iter(calls.iter().cloned().map(Some));
         for request in [MutexRequest::Acquire, MutexRequest::Release] {
