@@ -58,9 +58,10 @@ pub enum Request {
     Begin,
     /// Participant: start working on this transaction. Answered by [`Output::Working`].
     ///
-    /// Submit this only with the transaction's first operation at the participant. If a crash loses
-    /// the work, resubmit this request only if the application redoes all of that work. The
-    /// participant keeps unprepared work until it receives [`Request::Abort`] or
+    /// Submit `Work` only with the transaction's first operation at the participant. If a crash
+    /// loses the work, the application may resubmit `Work`, but must then redo all lost operations.
+    ///
+    /// The participant keeps unprepared work until it receives [`Request::Abort`] or
     /// [`Request::Abandon`].
     Work(TransactionId),
     /// Coordinator: try to commit the transaction, now that all participants have done their work.
@@ -73,12 +74,15 @@ pub enum Request {
         /// collects votes has no effect.
         participants: BTreeSet<ProcessId>,
     },
-    /// Either role: abort the transaction. A coordinator aborts an undecided transaction if the
-    /// protocol still allows that. A participant aborts only if it is not yet prepared.
+    /// Coordinator or participant: abort the transaction. A coordinator aborts an undecided
+    /// transaction if the protocol still allows that. A participant aborts only if it is not yet
+    /// prepared.
     Abort(TransactionId),
-    /// Either role: the application has not requested a commit, and promises that it never will. No
-    /// process will ask for the outcome, so the transaction is forgotten without a log record.
-    /// Answered by [`Output::Decided`] if the process is working on the transaction.
+    /// Coordinator or participant: forget the transaction without writing a log record. Answered by
+    /// [`Output::Decided`] if the process is working on the transaction.
+    ///
+    /// The application promises that it has not requested a commit, and never will. No process will
+    /// therefore ask for the outcome.
     Abandon(TransactionId),
 }
 
@@ -92,11 +96,12 @@ pub enum Output {
     Begun(TransactionId),
     /// Participant: work on the transaction has started.
     Working(TransactionId),
-    /// Participant: the transaction is prepared. It must keep its locks until the participant
-    /// learns the decision.
+    /// Participant: the transaction is prepared. The application must keep the transaction's locks
+    /// until the participant learns the decision.
     Prepared(TransactionId),
-    /// Either role: the final outcome. A participant does not force a received abort decision to
-    /// disk. After a crash, it may therefore be in doubt until it receives the decision again.
+    /// Coordinator or participant: the final outcome. A participant does not force a received abort
+    /// decision to disk. After a crash, it may therefore be in doubt until it receives the decision
+    /// again.
     Decided(TransactionId, Decision),
     /// The request was refused and has no effect.
     Refused(TransactionId, Refusal),

@@ -1,10 +1,12 @@
 //! Concurrency limits that adapt to the measured latency, so that they suit any machine.
 //!
-//! A *window* limits the number of concurrent requests, and a *round* is one full window of
-//! responses. The window grows by half with each round of timely responses, and shrinks by half
-//! with each round of late ones. A response is late if it takes much longer than the latency
-//! without load, which depends on the network and the disk. That baseline is an average rather than
-//! a minimum, because some requests need no round trip and would make all others seem late.
+//! A *window* limits the number of concurrent requests. A *round* is one full window of responses.
+//! The window grows by half with each round of timely responses, and shrinks by half with each
+//! round of late ones.
+//!
+//! A response is late if it takes much longer than the *baseline*: the average latency without
+//! load. The minimum latency would be a poor baseline. Some requests need no round trip, and would
+//! make all others seem late.
 
 use std::time::{Duration, Instant};
 
@@ -14,10 +16,10 @@ use crate::environment::{Milestone, Tunable, now, reach};
 
 /// The minimum number of responses that one latency measurement averages.
 const SAMPLE_MIN: u32 = 16;
-/// The upper limit on how long a measurement is extended to include a round's slower responses.
+/// A latency measurement that has enough responses waits at most this long for slower ones.
 const SAMPLE_WAIT_MAX: Duration = Duration::from_secs(1);
-/// A timely response may take this many times the latency without load. Group commit alone can
-/// double the latency, and some requests need more round trips than others.
+/// A response is still timely at `TOLERANCE` times the baseline latency. The margin is needed
+/// because group commit can double the latency, and some requests need extra round trips.
 const TOLERANCE: u32 = 3;
 
 /// The bounds of a [`Window`].
@@ -27,8 +29,8 @@ pub(crate) struct Bounds {
     most: Tunable,
     /// The queueing delay that is tolerated before a response counts as late.
     delay_max: Duration,
-    /// Whether the window starts at its maximum, and grows with every timely response. Otherwise it
-    /// starts at its minimum, and grows only under load.
+    /// - `true`: the window starts at its maximum, and grows with every timely response.
+    /// - `false`: the window starts at its minimum, and grows only under load.
     absorbs_bursts: bool,
 }
 
@@ -41,8 +43,8 @@ pub(crate) static ACCEPTED: Bounds = Bounds {
     absorbs_bursts: true,
 };
 
-/// Limits the requests in progress in a protocol that has a retransmission timer for each request,
-/// so that requests finish before their timers fire.
+/// Limits the requests in progress, so that they finish before they are retransmitted. Used by
+/// protocols that have a retransmission timer for each request.
 pub(crate) static STARTED: Bounds = Bounds {
     least: Tunable::new("fewest started requests", 1, 1 << 5),
     most: Tunable::new("most started requests", 1, 1 << 12),
@@ -55,8 +57,8 @@ pub(crate) struct Window {
     bounds: &'static Bounds,
     /// Twice the limit, so that each response can adjust the limit by half a request.
     halves: usize,
-    /// The estimated latency without load: the lowest average so far. It is raised when the network
-    /// or the disk proves slower.
+    /// The baseline: the estimated latency without load. It falls when a measurement has a lower
+    /// average. It rises when the network or the disk becomes slower.
     unloaded: Duration,
     sample: Option<Sample>,
 }
@@ -138,8 +140,8 @@ impl Window {
     }
 
     fn measure(&mut self, now: Instant, latency: Duration, was_alone: bool) {
-        // Extend the measurement so that it includes a round's slower responses. The first
-        // measurement is not extended, because the duration of a round is still unknown.
+        // Measure for about one round, so that the average includes the slower responses. The first
+        // measurement cannot wait, because the duration of a round is still unknown.
         let wait = match self.unloaded {
             Duration::MAX => Duration::ZERO,
             _ => self.timely().min(SAMPLE_WAIT_MAX),
@@ -156,8 +158,9 @@ impl Window {
             self.sample = None;
         }
         if was_alone {
-            // This request entered an empty window, so it shows the latency without load. If that
-            // has jumped, discard the sample, whose older responses would lower the estimate again.
+            // This request entered an empty window, so it shows the latency without load. If it was
+            // far slower than the sample's average, the sample is stale. Discard the sample, so
+            // that it cannot lower the baseline again.
             let delay_max = self.bounds.delay_max;
             self.sample
                 .take_if(|it| latency > it.sum / it.count * TOLERANCE + delay_max);

@@ -1,11 +1,13 @@
 //! The high-water mark: a small file that says how far the store has been synced.
 //!
-//! Recovery discards a corrupted last commit, because it looks like a commit that was torn by a
-//! crash. The mark tells the two apart. It is written after each sync, before the batch is
-//! acknowledged, so a store that is behind its mark has lost a complete commit.
+//! The mark reveals the loss of a complete commit. Recovery discards a corrupted last commit,
+//! because corruption looks like a write that a crash has torn. The store writes the mark after
+//! each sync, before acknowledging the batch. A store that is behind its mark has therefore lost a
+//! complete commit, not a torn one.
 //!
 //! The mark is never synced. After a power cut it may be stale, torn or missing, so a lost commit
-//! may go undetected. It is never ahead of an intact store, so it raises no false alarm.
+//! may go undetected. There are no false alarms, because the mark is never ahead of an intact
+//! store.
 //!
 //! The file holds three little-endian `u64`: the two fields of [`Progress`], and their XXH3 hash,
 //! which is seeded with the hash of the store's incarnation.
@@ -26,10 +28,11 @@ const BYTES: usize = 3 * size_of::<u64>();
 /// The position of a store in its history. Later positions compare greater.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) struct Progress {
-    /// The number of times the store has been opened, even by older releases that write no mark.
+    /// The number of times the store has been opened. Older releases increment this count too,
+    /// although they write no mark.
     pub(super) opened: u64,
-    /// The number of records ever written, including replaced ones. If the store has a log file
-    /// (format 4), this is the sum of that number and the log's end position.
+    /// The number of records ever written, including replaced ones. In format 4, the log file's end
+    /// position is added to this count.
     pub(super) written: u64,
 }
 
@@ -37,7 +40,7 @@ pub(super) struct Progress {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Gap {
-    /// The store is missing everything from this many of the node's most recent runs.
+    /// `Starts(n)`: the store lacks everything that the node wrote in its last `n` runs.
     Starts(u64),
     /// The store is missing this many records. Used for formats 2 and 3, which have no log file.
     Records(u64),

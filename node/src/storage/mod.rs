@@ -11,10 +11,12 @@
 //! # Identity
 //!
 //! A store's [`Identity`] names the node, cluster and protocol that it belongs to. A node refuses a
-//! store with a different identity. An existing node must not rejoin with an empty store, because
-//! it would have forgotten its votes and promises. A recreated store has the same identity, so each
-//! store also gets a random id when it is created: its [`Incarnation`]. Every node records the
-//! incarnations of all nodes' stores ([`Store::keep_disks`]).
+//! store with a different identity.
+//!
+//! An existing node must not rejoin with an empty store, because the node would have forgotten its
+//! votes and promises. The identity cannot reveal such a replacement, so each new store also gets a
+//! random id: its [`Incarnation`]. Every node records the incarnations of all nodes' stores
+//! ([`Store::keep_disks`]).
 //!
 //! A store also records the cluster's [`FixedSettings`], and refuses other values. Unknown formats
 //! and record versions are refused too. Records of version 1 are [migrated](Store::migrate).
@@ -43,9 +45,10 @@
 //!
 //! * The log file, to which each batch is appended. Stores of formats 2 and 3 have none until they
 //!   are [converted](Store::add_log_file), and commit their batches to the tables instead.
-//! * The tables, in a [redb] file. They hold the identity, the layout of the log file, the records
-//!   that precede it, and [blobs](Blobs): snapshots and checkpoints to which records refer. Long
-//!   values are split into pieces, because redb rounds each page up to a power of two.
+//! * The tables, in a [redb] file. They hold the identity, the log file's layout, records older
+//!   than those in the log file, and [blobs](Blobs). A blob is a snapshot or checkpoint to which a
+//!   record refers. Long values are split into pieces, because redb rounds each page up to a power
+//!   of two.
 //! * The high-water mark, which reveals the loss of the last commit.
 //!
 //! A new store can preallocate space, so that syncs need not allocate blocks, and a disk that is
@@ -226,8 +229,9 @@ impl Store {
     ///
     /// # Errors
     ///
-    /// If `disks` lists another store for `me`, differs from the recorded incarnations, or cannot
-    /// be written.
+    /// - If the entry for `me` in `disks` is not this store's incarnation.
+    /// - If different incarnations are already recorded.
+    /// - If the write fails.
     pub fn keep_disks(&self, me: ProcessId, disks: &Disks) -> Result<(), Error> {
         if disks.get(&me) != Some(&self.incarnation()?) {
             return Err(Error::Replaced { node: me });

@@ -60,7 +60,7 @@ impl Store {
     }
 
     /// Creates a new node's store on one empty disk, and preallocates about `room` bytes. The store
-    /// has no log file, so it has format 2, and its writes are slower.
+    /// has format 2, which has no log file and writes more slowly than format 4.
     ///
     /// # Errors
     ///
@@ -143,8 +143,8 @@ impl Store {
         identity: Option<&Identity>,
     ) -> Result<(Self, Recovery), Error> {
         let (mut store, records) = Self::load_from(directory, access, identity)?;
-        // Check the mark before `begin_run` increments `opened`. The increment could put the store
-        // ahead of its mark, and a lost commit would go unnoticed after the next restart.
+        // Check the mark before `begin_run` increments `opened`. With a higher `opened`, a store
+        // that has lost a commit could pass this check at the next restart.
         if store.gap_in(directory)?.is_some() {
             return Err(Error::LostCommit);
         }
@@ -156,8 +156,8 @@ impl Store {
         Ok((store, recovery))
     }
 
-    /// Measures how far a store is behind its high-water mark, after [`Error::LostCommit`]. Returns
-    /// `None` if it is not behind. The directory stays unchanged.
+    /// Measures how far a store is behind its high-water mark, without changing the directory.
+    /// Returns `None` if the store is not behind. Use this to diagnose [`Error::LostCommit`].
     ///
     /// # Errors
     ///

@@ -21,16 +21,16 @@ const PAGE: u64 = 4096;
 #[derive(Debug)]
 pub(super) struct Overlay {
     disk: Box<dyn Disk>,
-    /// The changes in memory, or `None` before the first one. They are initialised lazily, because
-    /// the disk's length may change until redb locks it.
+    /// The changes in memory, or `None` before the first change. Initialisation is lazy because it
+    /// reads the disk's length, which may change until redb locks the disk.
     changes: Mutex<Option<Changes>>,
 }
 
 #[derive(Debug)]
 struct Changes {
     len: u64,
-    /// How many leading bytes of the underlying disk have survived all truncations. Bytes beyond
-    /// them read as zero, unless they are in `pages`.
+    /// The length of the underlying disk's visible prefix. Truncating the overlay can shorten the
+    /// prefix. Bytes beyond the prefix read as zero, unless they are in `pages`.
     visible: u64,
     /// The written pages, by their offsets.
     pages: BTreeMap<u64, Vec<u8>>,

@@ -9,17 +9,18 @@ use serde::de::DeserializeOwned;
 use super::{BlobId, Error};
 use quorate::protocol::ProcessId;
 
-/// The version of the records that are written. Version 1 is [migrated](super::Store::migrate), and
-/// other versions are refused. A new version needs a migration and fixtures in `tests/fixtures`.
+/// The record version that this release writes and reads. Version 1 is
+/// [migrated](super::Store::migrate), and any other version is refused. A new version needs a
+/// migration and fixtures in `tests/fixtures`.
 pub const VERSION: u8 = 3;
 
-/// Replaces the version byte if the record is stored in a blob. The blob's id follows.
+/// The first byte of a reference to a record blob, in place of a version. The blob's id follows.
 const BLOB: u8 = 0;
 
 /// The placeholder for a [reserved](super::Batch::reserve) position: just a special version byte.
 pub(super) const RESERVED: &[u8] = &[u8::MAX];
 
-/// Replaces the version byte in a reference to a checkpoint blob. The blob's id follows.
+/// The first byte of a reference to a checkpoint, in place of a version. The blob's id follows.
 const CHECKPOINT: u8 = u8::MAX - 1;
 
 /// A reference to a blob, stored in the log instead of the blob's contents.

@@ -1,8 +1,11 @@
 //! The free space on a node's disk, and the share of it that background writes may take.
 //!
 //! The *reserve* is the amount of space that a node tries to keep free. A snapshot or a checkpoint
-//! normally must not use it. However, such a write replaces the log and so frees space. It may
-//! therefore always use a third of the free space, even on a nearly full disk.
+//! may use the larger of two amounts:
+//!
+//! - All free space beyond the reserve.
+//! - A third of the free space. This lets a node with a nearly full disk compact its log, which
+//!   frees space.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -19,7 +22,7 @@ use crate::environment::{Levels, file_system, sleep, spawn};
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The number of bytes to keep free if the service does not monitor its disk.
 const DEFAULT_RESERVE: u64 = 16 << 20;
-/// A disk is exhausted when its free bytes fall below both this limit and half of the reserve.
+/// A disk is exhausted when it has fewer than `min(EXHAUSTED_MAX, reserve / 2)` free bytes.
 const EXHAUSTED_MAX: u64 = 64 << 20;
 /// The maximum number of bytes written to the log before the free space is measured again.
 const UNSEEN_MAX: u64 = 1 << 20;
@@ -155,7 +158,8 @@ impl DiskSpace {
         free < self.reading.reserve
     }
 
-    /// How many bytes a background write must leave free, if `free` bytes were free when it began.
+    /// How many bytes a background write must leave free. `free` is the free space at the start of
+    /// the write.
     pub(super) fn floor(&self, free: u64) -> u64 {
         self.reading.reserve.min(free - free / 3)
     }
@@ -206,7 +210,7 @@ fn mebibytes(bytes: u64) -> String {
     format!("{} MiB", bytes.div_ceil(1 << 20).max(1))
 }
 
-/// Updates the reading periodically until it is dropped.
+/// Measures the disk periodically, until the `Reading` is dropped.
 async fn watch(directory: PathBuf, reading: Weak<Reading>) {
     let (mut is_known, missing) = (true, gauge!("quorate_disk_missing_bytes"));
     while let Some(reading) = reading.upgrade() {

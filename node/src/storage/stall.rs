@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use crate::environment::{elapsed, now};
 use crate::locks::lock;
 
-/// A disk counts as hung if a write is pending and none has finished for this long.
+/// A disk counts as hung if it has pending writes, but completes no write for this long.
 const HUNG: Duration = Duration::from_secs(2);
 
 /// A stopwatch for how long the log has been waiting for a disk write. Clones share its state.

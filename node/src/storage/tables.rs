@@ -50,16 +50,16 @@ pub(super) const PIECE: Tunable = Tunable::new("bytes in a piece", 1000, (1 << 1
 const ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("room");
 /// A table that is placed after the preallocated space, so that redb cannot truncate the file.
 const END_OF_ROOM: TableDefinition<u64, &[u8]> = TableDefinition::new("end of room");
-/// The size of each filler value, in bytes. Larger values would slow every later sync, because the
-/// page cache groups data that was written together, and scans the whole group when any part of it
-/// is overwritten.
+/// The size of each filler value, in bytes. Larger values would slow every later sync. The page
+/// cache groups data that was written together, and overwriting any part of a group makes the
+/// kernel scan the whole group.
 const PIECE_OF_ROOM: usize = (1 << 16) - (1 << 10);
 
 /// Commits a change of the identity table, and then an empty transaction.
 ///
-/// redb silently discards a damaged last commit, as if a crash had torn it. A store with a log file
-/// rarely commits to redb, so this change could remain the last commit long after acknowledged
-/// writes have come to depend on it. The empty transaction makes the last commit safe to lose.
+/// The empty transaction ensures that the change is not the last commit. redb silently discards a
+/// damaged last commit, as if a crash had torn it. A store with a log file rarely commits to redb,
+/// so many acknowledged writes could depend on the discarded change.
 pub(super) fn commit_twice(
     database: &Database,
     change: impl FnOnce(&WriteTransaction) -> Result<(), Error>,
@@ -118,7 +118,7 @@ pub(super) fn get_number(database: &Database, key: &str) -> Result<Option<u64>, 
 
 pub(super) fn get_bytes(database: &Database, key: &str) -> Result<Option<Vec<u8>>, Error> {
     let table = match database.begin_read()?.open_table(IDENTITY) {
-        // Creating the store was interrupted before its first commit, so it never held any data.
+        // The store never held data, because its creation stopped before the first commit.
         Err(TableError::TableDoesNotExist(_)) => return Err(Error::Empty),
         table => table?,
     };
@@ -171,8 +171,8 @@ pub(super) fn begins(transaction: &ReadTransaction) -> Result<BTreeMap<u16, u64>
     begins.collect()
 }
 
-/// Reassembles each record in `keys` for which `is_live` returns `true`, and calls `visit` with its
-/// process id, sequence number and bytes, in key order.
+/// Calls `visit` with the process id, sequence number and reassembled bytes of each record in
+/// `keys`, in key order. Skips a record if `is_live` returns `false`.
 pub(super) fn visit(
     transaction: &ReadTransaction,
     keys: RangeInclusive<(u16, u64, u32)>,

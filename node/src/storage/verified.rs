@@ -1,9 +1,11 @@
 //! Detects corrupted pages in the redb file, and rewrites pages that a failed sync may have missed.
 //!
-//! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps a
-//! checksum of each page in memory, and verifies it on every read. A page gets its checksum when it
-//! is written, or when it is first read, which happens while redb verifies the whole file. This
-//! covers records, blobs and redb's own index, and leaves the stored format unchanged.
+//! redb verifies its checksums only when it opens a file. [`VerifiedDisk`] therefore keeps its own
+//! checksum of each page in memory, and verifies every read. These checksums cover records, blobs
+//! and redb's index, without changing the stored format.
+//!
+//! A page's checksum is computed on each write and on the first read. The first read can be
+//! trusted, because it happens while redb verifies the whole file.
 //!
 //! Each page is also written back when it is first read. After a failed sync, Linux keeps the
 //! unwritten pages in its cache and marks them as clean, so only a new write gets them to the disk
@@ -25,7 +27,7 @@ use crate::environment::Access;
 
 /// The size of redb's smallest page, in bytes. Only the file header is accessed in smaller units.
 const PAGE: usize = 4096;
-/// The checksum of a page that has been neither written nor read.
+/// Marks a page whose checksum is not known, for example before its first read or write.
 const UNKNOWN: u64 = 0;
 
 /// A disk wrapper that fails a read if a page has changed since it was last written or read.

@@ -43,9 +43,10 @@ pub(super) fn has_principal(certificate: &CertificateDer) -> bool {
     parse(certificate).is_ok_and(|it| it.valid_uri_names().any(|uri| uri.starts_with(SCHEME)))
 }
 
-/// The SHA-256 hash of the public key, in hexadecimal. Revocation uses this hash, because a holder
-/// could change the hash of the whole certificate: anyone can turn an ECDSA signature into another
-/// valid one.
+/// The SHA-256 hash of the public key, in hexadecimal.
+///
+/// Revocation lists name keys, because a holder could evade a list of certificate hashes. Anyone
+/// can turn an ECDSA signature into another valid one, and so change the certificate's hash.
 pub(super) fn key_hash(certificate: &CertificateDer) -> Result<String, String> {
     let hash = digest(&SHA256, &parse(certificate)?.subject_public_key_info());
     let bytes = hash.as_ref().iter();

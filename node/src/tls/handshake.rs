@@ -66,8 +66,10 @@ impl Tls {
     }
 
     /// Performs the listening side's handshake. `first` has the bytes that were already read from
-    /// the stream. If the certificate is valid but has the wrong name or a revoked key, the stream
-    /// is returned with the error, so that the node can send the reason for its refusal.
+    /// the stream.
+    ///
+    /// The inner `Result` is an error if an otherwise valid certificate has the wrong name or a
+    /// revoked key. The caller can then send that error over the returned stream.
     pub(crate) async fn accept_after(
         &self,
         mut first: &[u8],

@@ -17,9 +17,8 @@ const ID_PREFIX: &str = "# list ";
 pub(super) struct Revoked {
     /// The SHA-256 hashes of the keys, in lower-case hexadecimal.
     pub(super) keys: BTreeSet<String>,
-    /// A random id that [`revoke`] writes when it creates the list. If keys disappear from the
-    /// list, the id shows whether an operator removed them, or the list was lost and created again.
-    /// In the second case, they stay revoked.
+    /// A random id that [`revoke`] writes when it creates the list. A changed id shows that the
+    /// list was lost and recreated, rather than edited. The old list's keys then stay revoked.
     pub(super) id: Option<u128>,
 }
 
@@ -71,10 +70,12 @@ pub fn is_revoked(certificate: &Path, list: &Path) -> Result<bool, Error> {
     Ok(revoked.keys.contains(&key_hash(certificate)?))
 }
 
-/// Adds the public key in the file `certificate` to a revocation list. This revokes every
-/// certificate for that key, from any authority, at each node that [reloads](super::Tls::reload)
-/// the list. Creates the list if it is missing. In that case, keys that a node remembers from an
-/// earlier list stay revoked.
+/// Adds the public key in the file `certificate` to a revocation list. After a node
+/// [reloads](super::Tls::reload) the list, it refuses every certificate for that key, from any
+/// authority.
+///
+/// Creates the list if it is missing. The new list does not readmit keys that a node remembers from
+/// an earlier list.
 ///
 /// # Errors
 ///

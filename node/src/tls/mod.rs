@@ -37,8 +37,8 @@ pub use principal::{ClientRole, Principal};
 
 use credentials::Credentials;
 
-/// How a node uses TLS. To migrate a plain-text cluster, go through the modes in order, one node at
-/// a time.
+/// How a node uses TLS. To migrate a plain-text cluster, switch all nodes to `Accept`, then all to
+/// `Prefer`, then all to `Require`. Restart one node at a time.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -73,7 +73,8 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// If a file is unusable, or peers with the same files would refuse the certificate.
+    /// If a file is unusable, or the node's own certificate fails the checks that its peers make.
+    /// These checks use the authorities and the revocation list in `files`.
     pub fn for_node(
         files: Files,
         cluster: &str,
@@ -116,9 +117,9 @@ impl Tls {
     ///
     /// # Errors
     ///
-    /// For the same reasons as the first load. It is also an error if a list with revoked keys has
-    /// disappeared and there is no [`Files::last_revoked`]. After an error, the previous
-    /// credentials stay in use.
+    /// A reload can fail for the same reasons as the first load. It also fails if a non-empty
+    /// revocation list has disappeared and [`Files::last_revoked`] is `None`. After an error, the
+    /// previous credentials stay in use.
     pub fn reload(&self) -> Result<(), Error> {
         let Shared {
             files,

@@ -15,9 +15,10 @@ const NAME_MAX: usize = 64;
 pub enum ClientRole {
     /// Reads data, the nodes' status and the list of members.
     Read,
-    /// Also changes data.
+    /// Has the permissions of `Read`, and changes data.
     Write,
-    /// Also changes the members, transfers leadership and takes backups.
+    /// Has the permissions of `Write`. Also changes the members, transfers leadership and takes
+    /// backups.
     Admin,
 }
 

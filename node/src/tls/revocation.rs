@@ -35,9 +35,11 @@ pub(super) fn reload(files: &Files, previous: &Revoked) -> Result<Revoked, Error
     }
 }
 
-/// Combines the `previous` revoked keys with `listed`, the list that was just read. If that list
-/// has the same id as before, or no id, it is treated as an operator's edit and replaces the
-/// previous keys. A different id means that it was recreated, so the previous keys stay revoked.
+/// Returns the keys to treat as revoked, now that `listed` has been read from the file.
+///
+/// - If `listed` has the id of `previous`, or no id, it counts as an operator's edit. Only the
+///   listed keys are revoked.
+/// - If `listed` has another id, the file was recreated. The previous keys stay revoked too.
 fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
     let keys = previous.keys.difference(&listed.keys).count();
     if keys == 0 || listed.id.is_none() || listed.id == previous.id {
@@ -49,14 +51,14 @@ fn with_list(files: &Files, previous: &Revoked, listed: Revoked) -> Revoked {
         "the list was started again, and lacks keys that stay revoked: append a node's \
          last-revoked.txt to it, or delete its line \"# list\" to readmit them"
     );
-    // Give the union no id. If it had the id of the old or the new list, reloading that list would
-    // look like an operator's edit, and would readmit the other list's keys.
+    // Give the union no id. Suppose that it had the id of either list. Reloading that list would
+    // then look like an operator's edit that removes the other list's keys.
     let keys = &previous.keys | &listed.keys;
     Revoked { keys, id: None }
 }
 
-/// Handles a missing list. If keys were revoked, this is an error, unless the node keeps a copy of
-/// the list.
+/// Keeps the `previous` keys revoked when the list is missing. Fails if there are such keys and
+/// `files.last_revoked` is `None`.
 fn without_list(files: &Files, previous: Revoked) -> Result<Revoked, Error> {
     let keys = previous.keys.len();
     if keys > 0 {

@@ -11,9 +11,9 @@ type Conflict = fn([(ProcessId, &FixedSettings); 2]) -> Option<String>;
 /// The settings that a node compares with those of each peer. A peer that sends no settings is
 /// accepted.
 ///
-/// Use this only for a protocol whose messages are an enum with fewer than 113 variants. The
-/// settings frame begins with the byte 113 (`q`), so a message with that variant number could be
-/// mistaken for it.
+/// The protocol's message type must be an enum with fewer than 113 variants. An encoded message
+/// begins with its variant number, and the settings frame begins with the byte 113 (`q`). Variant
+/// 113 could therefore be mistaken for settings.
 #[derive(Clone, Debug)]
 pub struct Agreement {
     me: ProcessId,
@@ -22,9 +22,11 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// Creates the settings check for node `me`. The `conflict` function is called with the ids and
-    /// settings of this node and a peer. If the two nodes cannot safely work together, it returns
-    /// the reason, and the peer is refused. Other differences are only logged.
+    /// Creates the settings check for node `me`.
+    ///
+    /// `conflict` receives the ids and settings of `me` and a peer. It must return a reason if the
+    /// two nodes cannot safely work together. The peer is then refused. Safe differences are only
+    /// logged.
     pub fn new(me: ProcessId, settings: FixedSettings, conflict: Conflict) -> Self {
         Self {
             me,

@@ -65,7 +65,8 @@ impl Caller {
     }
 
     /// Returns `self` if the client has at least the `required` role. Otherwise sends a denial and
-    /// returns `None`. A plain-text client has every role, and a node's certificate grants none.
+    /// returns `None`. A plain-text client always passes. A caller with a node's certificate is
+    /// always denied.
     #[must_use]
     pub fn require(self, required: ClientRole) -> Option<Self> {
         match self.principal() {
@@ -219,8 +220,8 @@ impl From<NoAnswer> for CallError {
     }
 }
 
-/// The minimum time that a client keeps waiting after part of a large response arrives, unless the
-/// request's deadline comes first.
+/// Whenever part of a large response arrives, the client waits at least this long for more. It
+/// never waits beyond the request's deadline.
 const AFTER_PROGRESS: Duration = Duration::from_millis(500);
 /// Only requests of at least this many bytes are timed to estimate the link's bandwidth.
 const MEASURED_MIN: usize = 1 << 16;
@@ -322,7 +323,8 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         lock(&self.disks).extend(disks);
     }
 
-    /// Returns the shared connection for a client, or a new connection for an operator.
+    /// Returns a connection to `node`. Client requests share one connection, but each operator
+    /// request opens its own.
     pub(crate) async fn connection(
         &self,
         speaker: Speaker,
@@ -471,8 +473,9 @@ impl<A> Calling<A> {
         lock(&self.waiting).is_some()
     }
 
-    /// Estimates the time to transmit a request. The client cannot see how much has arrived, so it
-    /// assumes the slowest supported bandwidth until it has measured a much higher one.
+    /// Estimates the time to transmit a request, because the client cannot observe its progress.
+    /// The estimate assumes the slowest supported bandwidth. For a large request, it assumes a
+    /// quarter of the measured bandwidth if that is higher.
     fn transmission(&self, bytes: usize) -> Duration {
         let measured = (bytes >= MEASURED_MIN)
             .then(|| *lock(&self.measured))
@@ -505,8 +508,8 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         let _entry = Awaited(self, number);
         let put = (self.outbox).put_with(&Request { number, query }, Urgency::Now, None);
         let bytes = put.map_err(|error| NoAnswer::NotConnected(error.into()))?;
-        // Extend the timeout by the transmission time, but leave half of the remaining time for
-        // other nodes, in case this one is unresponsive.
+        // Extend the timeout by the transmission time. Use at most half of the time between the
+        // timeout and the deadline, so that the client can still try other nodes.
         let (sent, spare) = (
             now(),
             wait.deadline.saturating_duration_since(wait.until) / 2,

@@ -265,9 +265,10 @@ impl Receiver {
         self.next_with(decode, &|_| ()).await
     }
 
-    /// Reads a client's next request. The timeout for a long request is `time` plus its
-    /// transmission time on the slowest supported link. A long request is also charged to the
-    /// clients' memory budget, and the caller must release that charge.
+    /// Reads a client's next request. Two rules apply to a request of more than `FREE` bytes:
+    ///
+    /// - It must arrive within `time` plus its transmission time on the slowest supported link.
+    /// - It is charged to the clients' memory budget. The caller must release that charge.
     pub(super) async fn request(
         &mut self,
         client: &Outbox,

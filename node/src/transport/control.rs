@@ -21,7 +21,7 @@ pub(super) const ADDITIONS: u16 = 1;
 pub(crate) struct Report {
     /// The sender's disk is nearly full.
     pub(crate) is_low: bool,
-    /// The sender is the leader, and has no quorum without the nodes whose disks are nearly full.
+    /// The sender is the leader, and needs a node with a nearly full disk to form a quorum.
     pub(crate) needs_all: bool,
 }
 

@@ -20,8 +20,8 @@ pub struct Hello {
     pub protocol: String,
     /// The sender.
     pub speaker: Speaker,
-    /// The unique id (incarnation) of each node's store, as far as the sender knows them. Comparing
-    /// these ids detects a replaced disk.
+    /// The store ids (incarnations) that the sender knows, by node. Comparing these ids detects a
+    /// replaced disk.
     pub disks: Disks,
 }
 
@@ -53,8 +53,8 @@ impl Speaker {
 pub(super) type Answer = Result<Hello, String>;
 
 impl Hello {
-    /// Checks that this hello and the received one, `found`, agree on the cluster's name, protocol
-    /// and size, and on the id of each node's store.
+    /// Compares this hello with the received hello `found`. Both must agree on the cluster's name,
+    /// protocol and size, and on the id of each node's store.
     ///
     /// # Errors
     ///

@@ -1,9 +1,9 @@
 //! Bootstrapping: a new cluster starts only when all nodes know each other's *disks*. Here, a disk
 //! means the unique id (incarnation) of a node's store.
 //!
-//! A node whose disk was replaced has lost the writes that it acknowledged, but still has the same
-//! id. Every peer must be able to detect the replacement. Otherwise the node and the unaware peers
-//! could elect a leader that lacks acknowledged writes.
+//! Every peer must be able to detect a replaced disk. A node with a replaced disk keeps its node
+//! id, but has lost the writes that it acknowledged. Together with unaware peers, it could elect a
+//! leader that lacks those writes.
 //!
 //! ```text
 //! new node                      each other node
@@ -11,9 +11,13 @@
 //! learns the other's disk    ←  its own disk; all disks, once it has them durably
 //! ```
 //!
-//! A new node runs only after every peer has accepted its disk, and it has durably recorded all
-//! disks. A running node therefore refuses any replacement disk, so a node with such a disk never
-//! runs. `tests/nodes/introductions.rs` checks this.
+//! A node with a replaced disk never runs, because of two rules:
+//!
+//! - A new node durably records all disks before it runs. Every running node therefore recognises a
+//!   replacement, and refuses it.
+//! - A new node runs only after every peer has accepted its disk.
+//!
+//! `tests/nodes/introductions.rs` checks this guarantee.
 //!
 //! The new node also waits until its peers know all disks, so that the cluster tolerates a failure
 //! as soon as it serves clients.
@@ -40,7 +44,8 @@ use crate::tls::Principal;
 pub struct Introduction {
     /// The number of nodes in the cluster.
     nodes: usize,
-    /// This node's disk, and the disks of the peers that have accepted it.
+    /// The known disks, including this node's own. A peer's disk is added when that peer accepts
+    /// this node.
     disks: Disks,
     /// The other nodes that know all disks.
     informed: BTreeSet<ProcessId>,
@@ -82,9 +87,11 @@ impl Introduction {
     }
 }
 
-/// Introduces a new node to its peers, and responds to their introductions on `listener`. `hello`
-/// must contain the node's own disk. Returns the disks of all nodes, after passing them to `keep`,
-/// which must store them durably.
+/// Exchanges store ids (disks) between a new node and its peers. The node dials each peer, and
+/// responds to peers on `listener`. `hello` must contain the id of the node's own store.
+///
+/// Returns the ids of all stores. Before returning, passes the ids to `keep`, which must record
+/// them durably.
 ///
 /// # Errors
 ///
@@ -188,8 +195,8 @@ async fn answer_all(
         Speaker::Node(node) | Speaker::NewNode(node) if !peers.contains_key(&node) => {
             Err(Error::Stranger { node })
         }
-        // Refusing a running peer is harmless, because it keeps redialling until this node runs
-        // too.
+        // Refusing a running peer is harmless. The peer keeps redialling, and is accepted once the
+        // introduction is over.
         Speaker::Node(_) | Speaker::Client | Speaker::Operator => {
             Err(match lock(not_met).first_key_value() {
                 Some((peer, why)) => Error::NotMet {

@@ -75,8 +75,9 @@ impl Link {
     }
 
     /// Connects to the peer. The returned flag is `true` if the peer accepted the wire extensions.
-    /// An older release closes the connection when it receives an unknown frame, but a restart of
-    /// the peer looks the same. The peer therefore counts as older only if this happens twice.
+    ///
+    /// If the peer seems to run an older release, negotiates once more to confirm. An older release
+    /// reveals itself by closing the connection, but a restarting peer closes the connection too.
     async fn negotiate(
         &self,
         address: &Address,
@@ -165,8 +166,8 @@ impl Link {
         }
         let program = peers.admit(self.peer, greeting)?;
         if !peers.keeps(route) {
-            // The roster just adopted from the peer has a new address for one end. Wait for
-            // `follow` to notice that, cancel this attempt and dial again.
+            // The peer's roster gives one of the two nodes a new address. Wait here, because
+            // `follow` will cancel this attempt and dial again.
             return pending().await;
         }
         Ok((connection, program))
@@ -215,7 +216,7 @@ async fn send_until_it_breaks(connection: Connection, outbox: &Outbox) -> Error 
         biased;
         error = receiver.until_invalid() => error,
         error = sender.send_all(outbox) => error,
-        // The peer sends nothing on this connection. Reading only detects that it has closed.
+        // The peer sends nothing here. The read only detects the end of the connection.
         end = rarely(receiver.next::<()>()) => end.err().unwrap_or(Error::Closed),
     }
 }

@@ -406,8 +406,8 @@ impl Reception {
         mut receiver: Receiver,
         sender: &mut Sender,
     ) -> Result<(), Error> {
-        // Deliver keep-alives only while the outbound connection is open too. Arriving bytes alone
-        // do not prove that the peer is alive, because its kernel drains the buffers after it dies.
+        // Deliver keep-alives only while the outbound connection is open too. Arriving bytes do not
+        // prove that the peer is alive: a kernel keeps sending a dead process's buffered data.
         let on_progress = |head: &[u8]| {
             if self.outboxes[&from].is_open() {
                 self.inboxes.deliver_keep_alive(from, head);
@@ -429,8 +429,9 @@ impl Reception {
                     None => return Ok(()),
                 },
             };
-            // A peer that sends a message before any offer runs an older release, so forget its
-            // last disk report. A connection that ends without a message is no such evidence.
+            // The peer sent a message without first offering the wire extensions, as older releases
+            // do. It will send no disk reports, so forget its last one. This check needs a message,
+            // because a connection that just ends reveals nothing about the peer.
             if std::mem::take(&mut is_first) {
                 self.on_disk_report(from, opened, None);
             }
@@ -496,9 +497,9 @@ impl Reception {
         }
     }
 
-    /// Waits until the inbox has space for a request of `length` bytes, and then stops charging the
-    /// request to the clients' memory budget. The request has fully arrived by now, so a slow
-    /// client cannot hold up the inbox.
+    /// Moves a long request's `length` bytes from the clients' memory budget to the inbox's budget.
+    /// Waits if the inbox lacks space. Only complete requests take inbox space, so a slow client
+    /// cannot hold up the inbox.
     async fn admit(&self, outbox: &Arc<Outbox>, length: usize) -> ReplyTo {
         let mut bytes = None;
         if length > FREE.get() {

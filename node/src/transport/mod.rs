@@ -7,27 +7,37 @@
 //! The peers are either fixed, or follow a [`Roster`]: see [`Peers`].
 //! With [`Tls`], the frames travel inside TLS.
 //!
-//! **Without TLS, messages are not authenticated.** The transport validates the lengths of frames.
-//! The protocols reject numbers above 2^62, and a message can raise a term or ballot by at most
-//! 2^32, so one forged message cannot use up all terms or ballots. A plausible forgery can still
-//! change a value or hide later writes.
+//! **Without TLS, messages are not authenticated.** A forged message can change a value or hide
+//! later writes. Three checks limit other damage:
+//!
+//! - The transport validates the lengths of frames.
+//! - The protocols reject numbers above 2^62.
+//! - A message can raise a term or ballot by at most 2^32, so one forgery cannot use up all terms
+//!   or ballots.
 //!
 //! # On the wire
 //!
-//! A *frame* is a little-endian `u32` length, followed by that many bytes. The dialling side first
-//! sends its [`Hello`]. The listener responds with its own, or sends the reason for its refusal and
-//! closes the connection. Each later frame is the [postcard] encoding of one message, request or
-//! response. An oversized or malformed frame is logged, and closes only its own connection. Nodes
-//! whose [`Wire`] needs control frames negotiate them, because older releases do not support them.
+//! A *frame* is a little-endian `u32` length, followed by that many bytes. A connection proceeds as
+//! follows:
+//!
+//! 1. The dialling side sends its [`Hello`].
+//! 2. The listener responds with its own hello. To refuse, it sends a reason and closes the
+//!    connection instead.
+//! 3. If the [`Wire`] needs control frames, the nodes negotiate their use, because older releases
+//!    have no control frames.
+//! 4. Each message, request or response travels as one frame, encoded with [postcard].
+//!
+//! An oversized or malformed frame is logged, and closes only its own connection.
 //!
 //! # Slow links
 //!
-//! A live TCP connection loses nothing, so a late response does not imply loss, and a partly
-//! received message shows that its sender is active.
+//! A late response does not imply loss, because a live TCP connection loses nothing. Nodes avoid
+//! needless elections and retransmissions as follows:
 //!
-//! - While a long Raft or Multi-Paxos message is arriving, the transport derives a short
-//!   *keep-alive* message from its first bytes, and delivers that every 20 ms to prevent needless
-//!   elections. Keep-alives are delivered only while the outbound connection to that peer is open.
+//! - A partly received message shows that its sender is active. While a long Raft or Multi-Paxos
+//!   message is arriving, the transport delivers a short *keep-alive* message every 20 ms. The
+//!   keep-alive is derived from the long message's first bytes. It is delivered only while the
+//!   outbound connection to the sender is open.
 //! - Raft and Multi-Paxos resend the chunks of a snapshot only after a probe shows that they were
 //!   lost.
 //! - The other built-in services rely on the transport to [drop
@@ -112,12 +122,13 @@ pub struct TransportSettings {
     /// The maximum number of client connections. Further ones are refused. Peers and operators do
     /// not count. With TLS, one identity may use at most a quarter of this limit.
     pub connections_max: usize,
-    /// The maximum number of connections with an unfinished handshake. Above the limit, the host
-    /// with the most of them loses its oldest one, so idle callers cannot lock others out.
+    /// The maximum number of unfinished handshakes. Above the limit, the node picks the host with
+    /// the most handshakes, and closes that host's oldest one. Idle callers therefore cannot lock
+    /// others out.
     pub greetings_max: usize,
-    /// The memory budget for all clients' long requests and unread responses, in bytes. A quarter
-    /// is reserved for requests in the inbox. When the rest is used up, the slowest client is
-    /// disconnected.
+    /// The memory budget for all clients' long requests and unread responses, in bytes. Requests in
+    /// the inbox get a quarter, and the connections' buffers share three quarters. If the buffers
+    /// need more, the node disconnects the client that has gone longest without releasing memory.
     pub clients_bytes_max: usize,
     /// How long a client may go without sending a request before its connection is closed.
     pub idle_max: Duration,
@@ -175,7 +186,7 @@ impl TransportSettings {
 }
 
 /// The outbox for the response to a request. The request counts against the inbox's byte limit
-/// until this is dropped.
+/// until its `ReplyTo` is dropped.
 #[derive(Debug)]
 pub struct ReplyTo {
     outbox: Arc<Outbox>,
@@ -380,7 +391,7 @@ impl Transport {
             return;
         };
         let (settings, clients) = (&reception.settings, reception.room.add_levels(levels));
-        // Allow one client connection for each peer, because a peer that has forwarded a request
+        // One client connection for each peer is not a leak: a peer that has forwarded a request
         // stays connected as a client.
         let peers = self.outboxes.values().filter(|it| it.is_open()).count();
         levels.at_most("connections of clients", clients, peers as u64);

@@ -19,7 +19,7 @@ pub(crate) struct Reports {
     pub(crate) low: ProcessSet,
     /// The peers that have reported enough free space.
     pub(crate) with_space: ProcessSet,
-    /// The leaders that have no quorum without the nodes whose disks are nearly full.
+    /// The leaders that need a node with a nearly full disk to form a quorum.
     pub(crate) in_need: ProcessSet,
 }
 
@@ -46,9 +46,10 @@ impl Neighbours {
         set(&mut lock(&self.reports).connected, peer, is_open);
     }
 
-    /// Records a peer's report, or forgets its previous one if `report` is `None`. `opened` is when
-    /// the delivering connection was opened. The report is ignored as stale if a newer connection
-    /// has already delivered one.
+    /// Records a peer's report. `None` erases the peer's previous report.
+    ///
+    /// `opened` is the opening time of the connection that delivered `report`. A report from an
+    /// older connection never replaces a report from a newer one.
     pub(super) fn on_report(&self, peer: ProcessId, opened: Instant, report: Option<Report>) {
         let sources = &mut *lock(&self.sources);
         if sources.get(&peer).is_some_and(|latest| opened < *latest) {

@@ -59,8 +59,8 @@ impl Queue {
         let hash = || Identity::Hash(XxHash3_64::oneshot(frame));
         if !repeats.admit(position.map_or_else(hash, Identity::Position), frame.len()) {
             self.frames.truncate(begin);
-            // Send at most one mark per write to the socket, because it covers all earlier frames.
-            // The next write may carry another, in case the echo of this one is lost.
+            // One mark per socket write is enough, because a mark covers all earlier frames. The
+            // next write may carry a new mark, because an echo can be lost.
             if !std::mem::replace(&mut self.is_marked, true) {
                 Control::Mark(repeats.next_mark()).put(&mut self.frames);
             }
@@ -200,8 +200,8 @@ impl Outbox {
         self.append(&encode, urgency, position)
     }
 
-    /// Queues a control frame, even if the outbox is full. As an exception, a full outbox drops an
-    /// echo, because the peer will request another.
+    /// Queues a control frame. A full outbox still accepts every control frame except an echo. A
+    /// dropped echo is harmless, because the peer will request another.
     pub(super) fn put_control(&self, control: Control) {
         let mut waiting = self.lock();
         let is_full = waiting.frames.len() >= self.bytes_max;

@@ -1,8 +1,8 @@
 //! Shares a running node's [`Peering`] between its tasks, and tracks its open peer connections.
 //!
-//! After the hello, peers exchange rosters and adopt the newer one, so a lagging follower can
-//! accept a leader that it did not know. Rosters decide only who may connect: Raft takes its
-//! quorums from the log.
+//! After the hello, peers exchange rosters and adopt the newer one. A lagging follower thus learns
+//! of new members, and can accept a connection from a leader that joined recently. Rosters decide
+//! only who may connect: Raft takes its quorums from the log.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -143,8 +143,8 @@ impl Peers {
         Arc::clone(self.shared.peering.borrow().roster())
     }
 
-    /// Clones the [`Peering`] if the membership coordinator needs it, that is, if a membership
-    /// request (`has_request`) or a relocation is pending.
+    /// Clones the [`Peering`] for the membership coordinator. Returns `None` if neither a
+    /// membership request nor a relocation is pending.
     pub(crate) fn peering_if(&self, has_request: bool) -> Option<Peering> {
         let peering = self.shared.peering.borrow();
         (has_request || peering.relocation().is_some()).then(|| peering.clone())
@@ -272,8 +272,8 @@ impl Peers {
         }
     }
 
-    /// Called when a running peer expects this node to have a different store. The roster rules
-    /// decide whether this node must stop.
+    /// Handles a running peer that has recorded a different store id for this node. Stops this node
+    /// if the roster rule `yields` requires it.
     pub(super) fn on_contradiction(&self, peer: ProcessId) {
         if roster_rules().yields(&self.roster(), !self.probation_left().is_zero()) {
             // Only the first such peer is reported, so ignore later ones.
@@ -287,8 +287,8 @@ impl Peers {
         *self.shared.contradiction.wait().await
     }
 
-    /// Waits until the peer's release can no longer take part in the cluster. For an outdated
-    /// release, this happens at the first membership change. For a current one, it never happens.
+    /// Waits for the first membership change if the peer's release does not support such changes.
+    /// Never completes for a peer that supports them.
     pub(super) async fn until_unsupported(&self, node: ProcessId, program: Program) -> Error {
         self.until(|roster| program == Program::Outdated && roster.version > 0)
             .await;
@@ -306,7 +306,8 @@ impl Peers {
         .await
     }
 
-    /// Waits until a connection must end, because one end has moved or the peer was removed.
+    /// Waits until a connection must close: one of its two nodes has a new address, or the peer was
+    /// removed.
     pub(super) async fn until_ended(&self, route: &Route) {
         tokio::select! {
             biased;

@@ -1,10 +1,11 @@
 //! Drops retransmissions of a message while its first copy is in flight.
 //!
-//! A protocol resends a message when its response is late, but a live connection loses nothing. On
-//! a slow link, the copies would delay the response further and cause more copies. The transport
-//! therefore drops such a *repeat*, and sends a [mark](super::control::Control::Mark) instead. The
-//! peer's echo of the mark proves that it has read the first copy, so a later repeat can be sent.
-//! To the protocol, a dropped repeat is an ordinary message loss.
+//! A protocol resends a message when the response is late. Such a *repeat* is needless, because a
+//! live connection loses nothing. On a slow link, repeats also delay the response further.
+//!
+//! The transport therefore drops the repeat, and sends a [mark](super::control::Control::Mark)
+//! instead. The peer echoes the mark once it has read the first copy. Repeats can then be sent
+//! again. To the protocol, a dropped repeat is an ordinary message loss.
 
 use std::collections::VecDeque;
 
@@ -14,9 +15,9 @@ use crate::environment::Tunable;
 
 /// The filter remembers at least this many of the most recent messages.
 const REMEMBERED: Tunable = Tunable::new("remembered messages", 1, 1 << 13);
-/// A peer echoes a mark at once, but responds to a message only after writing it to disk. To allow
-/// time for that write, the filter drops a few more repeats after the echo: one for every
-/// `BYTES_PER_GRACE` bytes of the message, up to `GRACE_MAX`.
+/// The filter drops a few more repeats after the peer has read a message, because the peer must
+/// write the message to disk before responding. The filter drops one repeat for every
+/// `BYTES_PER_GRACE` bytes of the message, and at most `GRACE_MAX` repeats.
 const BYTES_PER_GRACE: Tunable = Tunable::new("bytes for each dropped repeat", 16, 1 << 15);
 const GRACE_MAX: usize = 8;
 
@@ -25,8 +26,8 @@ const GRACE_MAX: usize = 8;
 pub(super) enum Identity {
     /// The hash of the message's bytes.
     Hash(u64),
-    /// The message's sequence number. The receiver discards all messages after a missing one. So
-    /// once a message is resent, the filter must also let the later ones through again, or the
+    /// The message's sequence number. If message 5 is missing, the receiver discards messages 6 and
+    /// up. Once 5 is resent, the filter must therefore let 6 and up through again. Otherwise the
     /// receiver would never catch up under load.
     Position(u64),
 }

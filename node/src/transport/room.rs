@@ -12,7 +12,7 @@ use std::time::Instant;
 use super::{Outbox, lock};
 use crate::environment::{Levels, Tunable, now};
 
-/// The bytes of each buffer that do not count against the budget.
+/// Each buffer's free allowance, in bytes. Only capacity above it counts against the budget.
 pub(super) const FREE: Tunable = Tunable::new("bytes in a free buffer", 1 << 8, 1 << 14);
 
 /// A memory budget. Clones share it.

@@ -15,7 +15,8 @@ pub(crate) type KeepAlive<M> = fn(&[u8]) -> Option<M>;
 pub struct Wire<M> {
     pub(crate) features: Features,
     pub(crate) keep_alive: Option<KeepAlive<M>>,
-    /// Converts a message for a peer that lacks the wire extensions. A result of `None` drops it.
+    /// Converts a message for a peer that lacks the wire extensions. The function returns `None` to
+    /// drop the message.
     pub(crate) without_additions: Option<fn(M) -> Option<M>>,
     /// Returns a message's sequence number, which identifies retransmissions even if their bytes
     /// differ from the original.
@@ -37,10 +38,11 @@ impl Features {
 }
 
 impl<M> Wire<M> {
-    /// Creates a `Wire` that drops copies of a message until the peer confirms that it has read the
-    /// original, or the connection ends. This suits a protocol that resends after a timeout, and
-    /// would otherwise fill a slow link with copies. The protocol must tolerate the loss of
-    /// repeated messages.
+    /// Creates a `Wire` that drops retransmissions while the original message is in flight. The
+    /// original is in flight until the peer confirms reading it, or the connection ends.
+    ///
+    /// Use it for a protocol that resends after a timeout, so that copies do not fill a slow link.
+    /// The protocol must tolerate the loss of retransmissions.
     pub fn without_repeats() -> Self {
         let mut wire = Self::default();
         wire.features.drops_repeats = true;
