@@ -50,9 +50,11 @@ impl Debug for ProcessId {
 /// it. Rejecting higher numbers prevents arithmetic overflow.
 pub const NUMBER_MAX: u64 = 1 << 62;
 
-/// The maximum amount by which one message can raise a process's term or ballot. Without this
-/// limit, one forged message could exhaust the numbers, and stop a cluster permanently. A process
-/// that is further behind than this catches up over several messages.
+/// The maximum amount by which one message can raise a process's term or ballot. A process that
+/// lags by more catches up over several messages.
+///
+/// The limit keeps one forged message from using up all terms or ballots, which would stop the
+/// cluster permanently.
 pub const RAISE_MAX: u64 = 1 << 32;
 
 /// The maximum number of writes or log entries by which a process can plausibly lag. A sequence
@@ -168,7 +170,7 @@ pub trait Protocol {
     /// the timer may fire. A driver with a real clock does not need this method.
     fn timer_kind(&self, state: &Self::State, timer: &Self::Timer) -> TimerKind;
 
-    /// The contents that the disk of a process in `state` will have once all pending records are
+    /// The durable part of `state`. The disk has these contents once all pending records are
     /// durable. The model checker verifies this by applying the pending records to the disk.
     fn durable(&self, state: &Self::State) -> Self::Durable;
 }
@@ -242,8 +244,8 @@ impl<R: Data> DiskState for Option<R> {
         self.iter().cloned().collect()
     }
 
-    /// Returns `false`, although each record supersedes all earlier ones. Rewriting the log at
-    /// every write would cost more than an occasional checkpoint.
+    /// Returns `false`, although each record supersedes all earlier ones. With `true`, the store
+    /// would rewrite its log at every write, which costs more than an occasional checkpoint.
     fn sums_up(_: &R) -> bool {
         false
     }
@@ -254,19 +256,19 @@ impl<R: Data> DiskState for Option<R> {
 pub enum TimerKind {
     /// An ordinary timeout, which implies nothing about other processes.
     Plain,
-    /// A failure detector's timeout for hearing from the given process. An accurate timer fires
-    /// only if that process is down, or partitioned from the timer's owner.
+    /// A failure detector's timeout: the timer's owner suspects the given process. An accurate
+    /// timer fires only if the suspect is down or is partitioned from the owner.
     Suspects(ProcessId),
-    /// An election timeout. The process tries to become leader, which may preempt other candidates.
-    /// With accurate timers, only one process campaigns at a time.
+    /// An election timeout: the process campaigns to become leader. Concurrent campaigns may
+    /// preempt each other, so a model with accurate timers allows only one at a time.
     Campaigns {
         /// The epoch (term or ballot) in which the process expects a leader's heartbeats, or 0 if
         /// the protocol has no heartbeats.
         epoch: u64,
     },
-    /// A leader's heartbeat interval. Each heartbeat restarts the receiver's election timer, if
-    /// that timer belongs to this epoch or an earlier one. An accurate election timer is longer
-    /// than the interval, so it does not fire while heartbeats arrive.
+    /// A leader's heartbeat interval. A heartbeat restarts the receiver's election timer, unless
+    /// that timer has a later epoch than the leader. An accurate election timeout is longer than
+    /// the heartbeat interval, so it does not expire while heartbeats arrive.
     Heartbeat {
         /// The epoch of the leader.
         epoch: u64,
@@ -304,8 +306,8 @@ pub enum Input<P: Protocol + ?Sized> {
     Timeout(P::Timer),
     /// The application submits a request.
     Submit(P::Request),
-    /// The response to [`Effects::report_durable`], with the position that was passed to it. All
-    /// records that were written before that call are now durable.
+    /// Answers a call to [`Effects::report_durable`]: all records written before the call are now
+    /// durable. The number is the call's `position` argument.
     Durable(u64),
 }
 

@@ -1,8 +1,8 @@
 //! An acceptor's votes: a ballot and a value for each slot.
 //!
 //! An acceptor accepts slots in order, so its log has no gaps. Unlike in Raft, overwriting a slot
-//! never truncates the log, because a later slot may hold a chosen value. A later slot can
-//! therefore have a lower ballot, as after this Accept in ballot 3:
+//! never truncates the log, because a later slot may hold a chosen value. Ballots can therefore
+//! decrease along the log. In this example, slot 4 keeps ballot 1 after an Accept in ballot 3:
 //!
 //! ```text
 //! slot       1  2  3  4
@@ -16,8 +16,8 @@ use derive_where::derive_where;
 use super::{Ballot, Slot};
 use crate::replicated_log::{Batch, Entries, Entry, Runs};
 
-/// The votes in the slots after the latest snapshot. A leader may also keep the last votes that the
-/// snapshot covers, to send them to lagging followers.
+/// The votes in the slots after the latest snapshot. A leader may also keep its most recently
+/// compacted votes in memory, for lagging followers.
 #[derive_where(Clone, Default)]
 #[derive(Eq, Hash, PartialEq)]
 pub struct Log<C> {
@@ -144,7 +144,7 @@ impl<C> Log<C> {
     /// onwards stay in memory.
     pub(super) fn compact(&mut self, before: Slot, begin: Slot) {
         self.runs.drop_through(begin);
-        // Discard the log if a gap separates it from the snapshot. Only faulty `Rules` allow this.
+        // Faulty `Rules` can leave a gap between the snapshot and the log. If so, discard the log.
         if begin < self.begin {
             *self = Self::default();
         }

@@ -8,12 +8,14 @@ use crate::protocol::NUMBER_MAX;
 use crate::replicated_log::probe::KEEP_ALIVE;
 use crate::replicated_log::{self, Batch, Entries, Part, Position, StateMachine};
 
-/// A slot beyond the end of every log. A Prepare with this value in its `after` field requests
-/// no votes, and only keeps the acceptor from campaigning.
+/// A slot beyond the end of every log. A Prepare with `after: NO_VOTES` requests no votes. A
+/// candidate sends such a Prepare to keep an acceptor from campaigning.
 pub(super) const NO_VOTES: Slot = NUMBER_MAX;
 
-/// A message between servers. The `round` fields serve linearizable reads: the leader sends the
-/// number of its latest read round, and followers echo it to confirm that it still leads.
+/// A message between servers.
+///
+/// The `round` fields confirm leadership for linearizable reads. The leader sends the number of its
+/// latest read round, and followers echo that number.
 #[derive_where(Clone, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[derive(Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -21,15 +23,16 @@ pub(super) const NO_VOTES: Slot = NUMBER_MAX;
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Message<M: StateMachine> {
     /// Phase 1a: a candidate requests a promise, and the acceptor's votes from slot `after + 1`
-    /// onwards. If those are compacted, the acceptor sends the snapshot chunk at index `chunk`.
+    /// onwards. If that slot is compacted, the acceptor sends a chunk of its snapshot instead of
+    /// votes. `chunk` is the index of the chunk to send.
     Prepare {
         ballot: Ballot,
         after: Slot,
         chunk: u64,
     },
-    /// Phase 1b: a promise, with as many votes as fit in a message, starting at slot `after + 1`.
-    /// The acceptor's log ends at `last`. If `after` is higher than in the request, the acceptor
-    /// has the same votes as the candidate in the skipped slots.
+    /// Phase 1b: a promise, with as many votes as fit in a message. The votes start at slot
+    /// `after + 1`, and the acceptor's log ends at `last`. The acceptor may skip votes that the
+    /// candidate already has, so `after` can be higher than in the request.
     Promise {
         ballot: Ballot,
         after: Slot,
@@ -55,8 +58,8 @@ pub enum Message<M: StateMachine> {
         through: Slot,
         round: u64,
     },
-    /// The acceptor has ignored an Accept that starts at slot `after + 1`, because it would leave a
-    /// gap. `through` is the last slot that the acceptor can acknowledge.
+    /// The acceptor has ignored an Accept whose entries would leave a gap. `after` echoes the
+    /// Accept. `through` is the last slot that the acceptor can acknowledge.
     Missing {
         ballot: Ballot,
         after: Slot,
@@ -123,9 +126,11 @@ impl<M: StateMachine> Message<M> {
         *ballot
     }
 
-    /// Returns a small substitute to deliver while this message is still arriving, or if the
-    /// receiver cannot store it. The substitute keeps the receiver from timing out, and does not
-    /// change its log. Returns `None` for kinds of message that are always small.
+    /// Returns a small substitute for this message, or `None` if this kind of message is always
+    /// small. The substitute keeps the receiver from timing out, and changes no log.
+    ///
+    /// Deliver the substitute while the original is still arriving, or if the receiver cannot store
+    /// the original.
     pub fn keep_alive(&self) -> Option<Self> {
         match *self {
             Self::Accept { ballot, round, .. } | Self::Install { ballot, round, .. } => {
@@ -138,9 +143,11 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// Converts the message for a server of version 0.1.1, which cannot decode the newer variants.
-    /// Returns `None` if there is no equivalent. Such a server may be sent values that it already
-    /// has, and cannot be the target of a leadership transfer.
+    /// Converts the message for a 0.1.1 server, which cannot decode the newer variants. Returns
+    /// `None` if 0.1.1 has no equivalent message.
+    ///
+    /// Without the newer variants, a 0.1.1 server may receive values that it already has. It also
+    /// cannot be the target of a leadership transfer.
     pub fn without_additions(self) -> Option<Self> {
         match self {
             Self::RequestPreVoteHolding { ballot, .. } => Some(Self::RequestPreVote { ballot }),
@@ -197,7 +204,8 @@ pub enum Output<M: StateMachine> {
         /// The entries, with the ballot in which this server has accepted them.
         entries: Entries<M::Command>,
     },
-    /// An output shared with Raft. It is `Committed` only when a snapshot is installed.
+    /// An output shared with Raft. Multi-Paxos emits the shared `Committed` only when it installs a
+    /// snapshot. It reports all other commits as `Chosen`.
     Common(replicated_log::Output<M>),
 }
 

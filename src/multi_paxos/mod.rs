@@ -123,9 +123,9 @@ impl<M: StateMachine> MultiPaxos<M> {
 }
 
 impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
-    /// Enables Pre-Vote (thesis §9.6): a server begins phase 1 only if a quorum knows of no leader.
-    /// This keeps a rejoining server from deposing a working leader. A server that is far behind
-    /// becomes leader only if more up-to-date candidates fail.
+    /// Enables Pre-Vote (thesis §9.6), which keeps a rejoining server from deposing a working
+    /// leader. A server begins phase 1 only after a quorum has granted it pre-votes. A server that
+    /// is far behind becomes leader only if more up-to-date candidates fail.
     ///
     /// A server that has heard from a leader or a candidate refuses pre-votes until its
     /// [`Timer::Heartbeat`] fires. The driver must run that timer for the minimum election timeout.
@@ -135,8 +135,9 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
-    /// Makes a leader step down after this many heartbeats in a row without responses from a quorum
-    /// (thesis §6.2). That many heartbeat intervals should add up to at least an election timeout.
+    /// Makes a leader step down if no quorum responds to this many heartbeats in a row
+    /// (thesis §6.2). `heartbeats` times the heartbeat interval should be at least the election
+    /// timeout.
     #[must_use]
     pub fn with_check_quorum(mut self, heartbeats: NonZeroU16) -> Self {
         self.check_quorum = Some(heartbeats);

@@ -1,10 +1,15 @@
 //! Linearizable reads that do not write to the log (thesis §6.4).
 //!
-//! A read must see every write that was acknowledged before it began. Writes from lower ballots are
-//! in the slots that phase 1 has recovered, so the read waits until those are applied. Writes from
-//! higher ballots are ruled out once a quorum has responded to a message that the leader sent after
-//! the read began. To recognise such responses, the leader starts a new *round* for each read
-//! request. Its messages carry the round number, and the responses echo it.
+//! A read must see every write that was acknowledged before the read began, including the writes of
+//! other leaders:
+//!
+//! * Writes in lower ballots are in the slots that phase 1 has recovered. The leader waits until it
+//!   has applied those slots.
+//! * Writes in higher ballots must be ruled out. The leader sends a message after the read begins,
+//!   and waits until a quorum responds.
+//!
+//! The leader starts a new *round* for each read request. Messages carry the round number and
+//! responses echo it, so responses to older messages do not count for the read.
 
 use alloc::vec::Vec;
 

@@ -1,5 +1,5 @@
-//! The records on a server's disk, and the state that is recovered from them. No record removes a
-//! vote, unless a snapshot covers it.
+//! The records on a server's disk, and the state that is recovered from them. Only a snapshot
+//! record removes votes, and only from the slots that the snapshot covers.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -21,11 +21,11 @@ pub enum Record<M: StateMachine> {
     Promised {
         /// The server accepts nothing in a lower ballot.
         ballot: Ballot,
-        /// The commit index. Acknowledgements in this ballot include the committed slots, so the
-        /// server must still know after a restart that they are chosen.
+        /// The commit index. The server acknowledges committed slots without voting for them in the
+        /// new ballot, so it must still know after a restart that they are chosen.
         commit: Slot,
     },
-    /// Votes in consecutive slots. They replace any older votes there, and later slots are kept.
+    /// Votes in consecutive slots. Each replaces any older vote in its slot. Later slots are kept.
     Accepted {
         /// The slot before the first vote.
         after: Slot,

@@ -32,8 +32,8 @@ pub trait Rules: Send + Sync {
         promised <= ballot
     }
 
-    /// The ballot that an acceptor has promised after handling `ballot`, where `before` is its
-    /// previous promise. Accepting implies promising (§2.2), and one promise covers all slots (§3).
+    /// An acceptor's promise after it handles `ballot`. `before` is its previous promise. Accepting
+    /// a proposal also counts as a promise (§2.2). One promise covers all slots (§3).
     fn promised(&self, phase: Phase, before: Ballot, ballot: Ballot) -> Ballot {
         let _ = phase;
         before.max(ballot)
@@ -63,8 +63,9 @@ pub trait Rules: Send + Sync {
         own == other
     }
 
-    /// A new leader records an adopted value under its own ballot, because it counts itself among
-    /// that ballot's acceptors (§2.2, phase 2b).
+    /// A new leader records an adopted value under the new ballot, not the value's old ballot. The
+    /// leader counts itself towards the new ballot's quorum, so it must vote in that ballot (§2.2,
+    /// phase 2b).
     fn ballot_of_vote(&self, own: Ballot, adopted: Ballot) -> Ballot {
         let _ = adopted;
         own
@@ -101,7 +102,8 @@ pub trait Rules: Send + Sync {
     }
 
     /// The slot that a leader must apply before it answers a read (§3). The read waits for all
-    /// slots recovered in phase 1, because an earlier leader may have acknowledged them to clients.
+    /// slots recovered in phase 1, because they may hold writes that an earlier leader has
+    /// acknowledged.
     fn read_slot(&self, commit: Slot, recovered: Slot) -> Slot {
         commit.max(recovered)
     }
@@ -112,17 +114,18 @@ pub trait Rules: Send + Sync {
         confirmed >= round
     }
 
-    /// A server grants a pre-vote unless it is *engaged* (thesis §9.6). It is engaged if it is a
-    /// leader or candidate, or has recently heard from one. Candidates are included because a slow
-    /// phase 1 could otherwise be preempted every time.
+    /// A server grants a pre-vote unless it is *engaged* (thesis §9.6). A server is engaged if it
+    /// is a leader or candidate, or has recently heard from one. If only leaders counted, new
+    /// candidates could preempt a slow phase 1 every time.
     fn grants_pre_vote(&self, is_engaged: bool) -> bool {
         !is_engaged
     }
 
-    /// Whether this server supports a pre-candidate. If the pre-candidate would have to download a
-    /// lot from this server, this server is the better candidate. In that case, it grants the
-    /// pre-vote only after its own campaign has failed, which suggests that it cannot reach a
-    /// quorum.
+    /// A server refuses a pre-vote if the pre-candidate would need a long download to catch up,
+    /// because the server itself is then the better candidate.
+    ///
+    /// The exception is a server whose own campaign has failed. That server may be unable to reach
+    /// a quorum, so it supports the pre-candidate.
     fn supports(&self, is_long_download: bool, has_failed: bool) -> bool {
         !is_long_download || has_failed
     }
@@ -133,8 +136,8 @@ pub trait Rules: Send + Sync {
         acknowledged >= last
     }
 
-    /// A server obeys `TimeoutNow` only for the ballot that it has promised (thesis §3.10). A
-    /// delayed message would otherwise depose a later leader.
+    /// A server obeys `TimeoutNow` only if the message's ballot equals the server's promise
+    /// (thesis §3.10). Otherwise a delayed `TimeoutNow` would depose a later leader.
     fn takes_over(&self, promised: Ballot, ballot: Ballot) -> bool {
         ballot == promised
     }
@@ -166,8 +169,8 @@ pub trait Rules: Send + Sync {
         owner == client
     }
 
-    /// A command is a duplicate unless its sequence number exceeds `applied`, the last one that its
-    /// session applied (thesis §6.3). Lower numbers are also treated as duplicates, because an old
+    /// A command is a duplicate if `sequence` is at most `applied`, the last sequence number
+    /// applied in its session (thesis §6.3). Testing for equality is not enough, because an old
     /// proposal can be chosen after a newer one.
     fn is_repeated(&self, applied: u64, sequence: u64) -> bool {
         sequence <= applied

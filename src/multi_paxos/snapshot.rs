@@ -1,9 +1,12 @@
 //! Snapshots, which replace the votes in a chosen prefix of the log.
 //!
-//! A leader sends its snapshot to a follower that needs compacted slots, as in Raft. An acceptor
-//! also sends its snapshot to a candidate that asks for such slots. If it reported no votes
-//! instead, the candidate could propose other values for slots that are already chosen. A server
-//! that installs a snapshot keeps its promise and its votes in later slots.
+//! A server sends its snapshot in two cases:
+//!
+//! * A follower needs slots that the leader has compacted, as in Raft.
+//! * A candidate requests slots that an acceptor has compacted. The acceptor must not report those
+//!   slots as empty, because the candidate could then overwrite chosen values.
+//!
+//! A server that installs a snapshot keeps its promise, and any votes after the snapshot.
 
 use alloc::sync::Arc;
 
@@ -24,8 +27,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Replaces a prefix of the log with the pending snapshot, taking one first if necessary. A
-    /// leader retains some of the covered entries for lagging followers.
+    /// Replaces a prefix of the log with the pending snapshot. Takes a snapshot first if none is
+    /// pending. A leader keeps the end of the prefix in memory for lagging followers.
     pub(super) fn on_compact(&mut self) {
         if self.state.taken.is_none() {
             self.on_take_snapshot();
@@ -47,16 +50,16 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.output(Output::Compacted { last });
     }
 
-    /// Forces the snapshot to disk before any of its chunks is sent. Otherwise an acceptor could
-    /// crash while sending it, take a different snapshot of the same slots, and continue with that
-    /// one. The receiver would mix chunks from both.
+    /// Forces the snapshot to disk before any chunk is sent, so that a receiver cannot mix chunks
+    /// of two snapshots. With a lazy write, the sender could lose the snapshot in a crash, and then
+    /// resume the transfer from a new snapshot of the same slots.
     fn persist_snapshot(&mut self, snapshot: Arc<Snapshot<M>>) {
         self.state.snapshot = Some(Arc::clone(&snapshot));
         self.persist(Record::Snapshot(snapshot));
     }
 
-    /// Answers Prepare with a snapshot chunk. An out-of-range `chunk` refers to an earlier
-    /// snapshot, so the acceptor sends the first chunk instead.
+    /// Answers Prepare with a snapshot chunk. If `chunk` is out of range, the candidate was
+    /// fetching an earlier snapshot, so the acceptor starts again at chunk 0.
     pub(super) fn report_snapshot(&mut self, to: ProcessId, ballot: Ballot, chunk: u64) {
         let snapshot = self.state.snapshot.as_ref();
         if let Some(part) = snapshot.and_then(|it| it.part(chunk).or_else(|| it.part(0))) {

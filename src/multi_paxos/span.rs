@@ -4,9 +4,9 @@
 //! same value. After a failover or a restart, most servers hold the same uncommitted votes. The
 //! protocol takes advantage of this in three ways:
 //!
-//! * A candidate sends the span of its votes, and a promise omits those that the acceptor shares.
+//! * A candidate sends the span of its votes. An acceptor omits matching votes from its promise.
 //! * Votes that a quorum shares are chosen (§2.3), so the new leader does not propose them again.
-//! * The leader sends the span of its latest chosen votes. A follower that has them commits them.
+//! * The leader sends the span of its latest chosen votes. A follower commits its matching votes.
 
 use serde::{Deserialize, Serialize};
 
@@ -48,8 +48,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Compares this server's votes with `span`, starting at slot `after + 1`. Returns the last
-    /// slot before they differ or either ends.
+    /// The slot up to which this server's votes match `span`. The comparison starts at slot
+    /// `after + 1`. Returns `after` if that slot does not match.
     pub(super) fn shared(&self, span: Span, after: Slot) -> Slot {
         let (log, rules) = (&self.state.log, &self.protocol.rules);
         if after < span.after.max(log.before()) {
@@ -80,8 +80,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         })
     }
 
-    /// Sends `Learn` with the leader's `inherited` span, unless the follower has acknowledged those
-    /// slots. The leader repeats this before each Accept, in case the follower has missed it.
+    /// Sends the leader's `inherited` span in a `Learn`. The message may be lost, so the leader
+    /// repeats it before each Accept until the follower has acknowledged the whole span.
     #[inline(always)]
     pub(super) fn send_inherited(&mut self, to: ProcessId) {
         if let Role::Leader(leader) = &self.state.role
@@ -93,9 +93,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Commits this server's votes that match the span `chosen`. The commit index is forced to
-    /// disk, because later acknowledgements in this ballot cover these slots, and must remain valid
-    /// after a restart.
+    /// Commits this server's votes that match the span `chosen`, and forces the commit index to
+    /// disk. The server will acknowledge these slots without voting in `ballot`, so it must still
+    /// know after a restart that they are chosen.
     pub(super) fn on_learn(&mut self, from: ProcessId, ballot: Ballot, chosen: Span) {
         if !self.follow(from, ballot) {
             return;

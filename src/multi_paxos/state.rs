@@ -32,7 +32,8 @@ pub struct State<M: StateMachine> {
     pub installing: Option<(ProcessId, Installing<M>)>,
     /// The server's role as a proposer.
     pub role: Role<M>,
-    /// With Pre-Vote: whether a campaign of this server has timed out since it last knew a leader.
+    /// With Pre-Vote: whether this server's own campaign has timed out. Cleared when the server
+    /// learns of a leader.
     pub has_failed: bool,
     /// With back-off: the number of ballots that the server has promised since it last knew a
     /// leader. It saturates at [`State::LEADERLESS_MAX`].
@@ -49,8 +50,8 @@ pub enum Role<M: StateMachine> {
     /// With Pre-Vote: the server has recently answered a candidate's Prepare, and refuses pre-votes
     /// until the minimum election timeout has passed.
     Voter,
-    /// The server is collecting pre-votes (thesis §9.6). The set holds the servers that have
-    /// granted one, including itself.
+    /// The server is collecting pre-votes (thesis §9.6). The set holds this server, and every peer
+    /// that has granted a pre-vote.
     PreCandidate(ProcessSet),
     /// The server is in phase 1.
     Candidate(Candidate<M>),
@@ -66,7 +67,7 @@ pub struct Candidate<M: StateMachine> {
     pub promises: ProcessSet,
     /// For each server whose promise is arriving in parts, the last slot received so far.
     pub received: PerProcess<Slot>,
-    /// The slot up to which each server has reported the same votes as the candidate's own.
+    /// For each server, the slot up to which its reported votes match the candidate's votes.
     pub shared: PerProcess<Slot>,
     /// For each uncommitted slot, the vote with the highest ballot reported so far.
     pub adopted: Log<M::Command>,
@@ -78,8 +79,9 @@ pub struct Candidate<M: StateMachine> {
 pub struct Leader<M: StateMachine> {
     /// The last slot that phase 1 has recovered.
     pub recovered: Slot,
-    /// The span of votes that ended at the commit index when this server became leader. Followers
-    /// that hold the same votes can commit them without receiving the values again.
+    /// The latest chosen votes at the time of this leader's election. The span ends at the commit
+    /// index of that time. A follower with the same votes can commit them without receiving the
+    /// values again.
     pub inherited: Option<Span>,
     /// The slot up to which the leader's own votes are durable.
     pub durable: Slot,

@@ -1,8 +1,11 @@
 //! Leadership transfer (thesis §3.10): a leader makes another server begin phase 1 at once.
 //!
-//! The leader refuses proposals during a transfer. It waits until the target has its whole log, so
-//! that the target has nothing to fetch in phase 1. From then on, it answers each acknowledgement
-//! from the target with `TimeoutNow`. It gives up after an election timeout.
+//! 1. The leader stops accepting proposals.
+//! 2. The leader waits until the target has the whole log. The target then has nothing to fetch in
+//!    phase 1.
+//! 3. The leader answers each acknowledgement from the target with `TimeoutNow`.
+//!
+//! The leader aborts an unfinished transfer after an election timeout.
 
 use super::{Ballot, Message, Role, Rules, ServerStep};
 use crate::protocol::ProcessId;
@@ -28,8 +31,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Sends `TimeoutNow` to `server` if it is an allowed target and has acknowledged the whole
-    /// log.
+    /// Sends `TimeoutNow` if `server` is the transfer's target and has acknowledged the whole log.
+    /// If the transfer names no target, the first server to catch up becomes the target.
     pub(super) fn hand_over(&mut self, server: ProcessId) {
         let (ballot, last) = (self.state.promised, self.state.log.last());
         if let Role::Leader(leader) = &mut self.state.role

@@ -30,8 +30,10 @@
 //! processes may crash and recover from their disks.
 //!
 //! Termination does need assumptions (Fischer, Lynch, Paterson, 1985), because two proposers can
-//! preempt each other forever. A value is chosen if a quorum of acceptors stays up, and eventually
-//! one proposer runs for long enough without competition.
+//! preempt each other forever. A value is chosen if both of these conditions hold:
+//!
+//! * A quorum of acceptors stays up.
+//! * Eventually, one proposer runs for long enough without competition.
 //!
 //! # Roles
 //!
@@ -76,8 +78,8 @@ pub struct Ballot {
 }
 
 impl Ballot {
-    /// Returns this ballot with its round capped at [`RAISE_MAX`] above that of `reached`, the
-    /// process's current ballot. This keeps a forged message from exhausting the round numbers.
+    /// Caps this ballot's round, so that a forged message cannot exhaust the round numbers. The cap
+    /// is `reached.round` plus [`RAISE_MAX`], where `reached` is the process's current ballot.
     fn within_reach(self, reached: Option<Ballot>) -> Self {
         let highest = reached.map_or(0, |reached| reached.round) + RAISE_MAX;
         Self {
@@ -171,8 +173,8 @@ pub enum Timer {
 /// A request from the application to a process.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Permute, Serialize, Deserialize)]
 pub enum Request<V> {
-    /// Proposer: propose this value. Answered by [`Output::Chosen`], possibly with a different
-    /// value. A proposer takes only one value from the application.
+    /// Proposer: propose this value. The response is [`Output::Chosen`], which may carry another
+    /// proposer's value. A proposer takes only one value from the application.
     Propose(V),
     /// Learner: report the chosen value. Answered by [`Output::Chosen`] as soon as the learner
     /// knows the value.

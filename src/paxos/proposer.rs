@@ -38,8 +38,8 @@ pub enum Progress<V> {
     },
     /// The proposer was rejected, or has restarted. It waits before it campaigns again.
     Waiting {
-        /// The ballot that the next attempt must exceed. It comes from the rejection, or is the
-        /// proposer's own last ballot after a restart.
+        /// The ballot that the next attempt must exceed. After a rejection, it comes from the
+        /// acceptor. After a restart, it is the proposer's own last ballot.
         heard: Ballot,
     },
     /// The proposer has learned the chosen value.
@@ -118,8 +118,9 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// Phase 1a: requests promises for a new ballot, which exceeds the ballot `heard`, if given.
-    /// The new ballot is durable before Prepare is sent, so that it is not reused after a restart.
+    /// Phase 1a: picks a new ballot above `heard`, and requests promises. The proposer makes the
+    /// new ballot durable before it sends Prepare, so that it cannot reuse the ballot after a
+    /// restart.
     fn campaign(&mut self, proposal: V, heard: Option<Ballot>) {
         let rules = &self.protocol.rules;
         let ballot = rules.ballot(self.state.ballot(), heard, self.me);
@@ -213,7 +214,7 @@ impl<V: Data, R: Rules> ProposerStep<'_, V, R> {
         }
     }
 
-    /// Resends the current phase's request, because it or its responses may have been lost.
+    /// Resends the current phase's request, in case a request or a response was lost.
     fn resend(&mut self) {
         let Some(ballot) = self.state.ballot() else {
             return;

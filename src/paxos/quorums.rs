@@ -179,9 +179,8 @@ impl Quorums {
                 return Err(ConfigurationError::NoQuorum { phase });
             }
         }
-        // Look for a phase 1 quorum whose complement is a phase 2 quorum. If any two quorums of
-        // different phases are disjoint, such a pair exists, because supersets of quorums are
-        // quorums.
+        // Look for disjoint quorums. It suffices to test the complement of each phase 1 quorum: if
+        // the complement contains a phase 2 quorum, the complement is itself a phase 2 quorum.
         for set in 0..1_u32 << acceptors {
             let is_in_set = |acceptor: &ProcessId| set >> acceptor.0 & 1 == 1;
             let one: ProcessSet = all().filter(is_in_set).collect();

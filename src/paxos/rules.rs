@@ -10,9 +10,9 @@ use auto_impl::auto_impl;
 /// The rules of Paxos, as pure functions. Section numbers refer to Lamport's *Paxos Made Simple*.
 #[auto_impl(&)]
 pub trait Rules: Send + Sync {
-    /// The lowest ballot owned by `proposer` that exceeds both its previous ballot (`last`) and the
-    /// ballot reported in a rejection (`heard`). Proposers choose from disjoint sets of ballots,
-    /// and never reuse one (§2.5).
+    /// The proposer's next ballot: its lowest ballot above both `last` and `heard`. `last` is the
+    /// proposer's previous ballot, and `heard` is the ballot that a rejection reported. Proposers
+    /// own disjoint sets of ballots, and never reuse a ballot (§2.5).
     fn ballot(&self, last: Option<Ballot>, heard: Option<Ballot>, proposer: ProcessId) -> Ballot {
         let Some(above) = last.max(heard) else {
             return Ballot { round: 1, proposer };
@@ -22,8 +22,8 @@ pub trait Rules: Send + Sync {
     }
 
     /// An acceptor answers Prepare with a promise unless it has promised a higher ballot (§2.2,
-    /// phase 1b). For an equal ballot, it repeats its promise. Promising a lower ballot would be
-    /// safe but useless, because the acceptor would not vote in it.
+    /// phase 1b). A repeated Prepare thus gets the promise again. Answering a Prepare below
+    /// `promised` would be safe but useless, because the acceptor would not vote in that ballot.
     fn promises(&self, promised: Option<Ballot>, ballot: Ballot) -> bool {
         promised <= Some(ballot)
     }
@@ -35,8 +35,8 @@ pub trait Rules: Send + Sync {
         promised <= Some(ballot)
     }
 
-    /// The ballot that an acceptor has promised after handling `ballot`, where `before` is its
-    /// previous promise. Accepting a proposal implies promising its ballot (P1a).
+    /// An acceptor's promise after it handles `ballot`. `before` is its previous promise. Accepting
+    /// a proposal also counts as promising the proposal's ballot (P1a).
     fn promised(&self, phase: Phase, before: Option<Ballot>, ballot: Ballot) -> Option<Ballot> {
         let _ = phase;
         before.max(Some(ballot))
@@ -60,8 +60,11 @@ pub trait Rules: Send + Sync {
         current == Some(rejected)
     }
 
-    /// A proposer adopts the reported vote with the highest ballot (§2.2, phase 2a, P2c). `held` is
-    /// the highest ballot so far, and `earlier` is the number of promises already counted.
+    /// A proposer adopts the reported vote with the highest ballot (§2.2, phase 2a, P2c).
+    ///
+    /// * `held` is the ballot of the vote adopted so far.
+    /// * `offered` is the ballot of the newly reported vote.
+    /// * `earlier` is the number of promises already counted.
     fn adopts(&self, held: Option<Ballot>, offered: Ballot, earlier: usize) -> bool {
         let _ = earlier;
         held < Some(offered)

@@ -1,9 +1,10 @@
-//! The driver steps a process, and holds back its effects until the records that they depend on are
-//! durable.
+//! The driver steps a process, and holds back each effect that depends on a pending record.
 //!
-//! Models, nodes, tests and benchmarks all use this driver, so the loop that a server runs is the
-//! loop that is checked. The driver performs no I/O and has no clock. The caller encodes and stores
-//! the records, and tracks how many it has passed to the disk.
+//! Models, nodes, tests and benchmarks all use this driver, so the model checker covers the loop
+//! that real servers run.
+//!
+//! The driver performs no I/O and has no clock. The caller encodes and stores the records, and
+//! tracks how many records it has passed to the disk.
 
 use derive_where::derive_where;
 use smallvec::SmallVec;
@@ -12,7 +13,8 @@ use super::{CarryOut, Effect, EffectList, HoldBack, Input, ProcessId, Protocol, 
 
 /// A running process: its state and its hold-back queue.
 ///
-/// The driver has no other state, so the model checker can identify it by its hash.
+/// These two fields are the driver's whole state, so the model checker can identify a driver by
+/// hashing them.
 ///
 /// In this example, a Paxos acceptor sends its promise only after the promise is durable:
 ///
@@ -122,8 +124,8 @@ impl<P: Protocol> Driver<P> {
         self.step_reports(protocol, me, &mut reports, outside);
     }
 
-    /// Reports that the `count` oldest pending records are durable. Carries out the effects that
-    /// waited for them, and then delivers any `Input::Durable` that the process requested for them.
+    /// Reports that the `count` oldest pending records are durable, and releases the effects that
+    /// waited for those records. Messages and outputs go first, and then any `Input::Durable`.
     ///
     /// # Panics
     ///

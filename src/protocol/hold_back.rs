@@ -171,7 +171,8 @@ pub struct Holding<'a, P: Protocol + ?Sized, D> {
     driver: &'a mut D,
 }
 
-// Only an effect that must wait is wrapped in a `Release`, because messages are expensive to move.
+// An effect that need not wait goes straight to the driver. Wrapping it in a `Release` first would
+// move the message, which is expensive.
 impl<P: Protocol + ?Sized, D: CarryOut<P>> Effects<P> for Holding<'_, P, D> {
     fn persist(&mut self, record: RecordOf<P>) {
         self.hold_back.write(record, true);

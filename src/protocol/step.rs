@@ -1,4 +1,5 @@
-//! The context that all handlers of a step share, so that each takes only its input as arguments.
+//! The context of a step. Handlers get the context as `self`, so their arguments are only the
+//! input.
 
 use super::{Effects, ProcessId, Protocol, RecordOf};
 

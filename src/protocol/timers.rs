@@ -4,12 +4,13 @@ use super::{Effects, Input, Protocol};
 
 /// Runs `step`, then sets and cancels timers so that exactly those in `timers(state)` are running.
 ///
-/// A timer that has just fired is set again if the new state still lists it. A timeout for a timer
-/// that is not set is stale, and is ignored. No timer is set before [`Input::Start`].
+/// * A timer that has just fired is set again if the new state still lists it.
+/// * A timeout is ignored as stale if its timer is not set.
+/// * No timer is set before [`Input::Start`].
 ///
-/// A protocol that wraps another should not use this function, because every step would compare the
-/// timers of all inner instances, such as transactions or registers. It should instead forward the
-/// inner protocol's timer effects, and set its own timers explicitly.
+/// Do not use this function in a protocol that wraps another. Every step would compare the timers
+/// of all inner instances, such as transactions or registers. The wrapper should instead forward
+/// the inner protocol's timer effects, and set its own timers explicitly.
 ///
 /// To *restart* a running timer, a handler must call [`Effects::set_timer`] itself.
 #[inline]

@@ -8,9 +8,9 @@ use crate::protocol::{ProcessId, Step};
 use crate::replicated_log::{SessionRules, reached_by_quorum};
 
 impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
-    /// *If a majority has replicated an entry of the current term: advance the commit index to it*
-    /// (Figure 2, rules for leaders). `replicated` is the index that some server has just reached.
-    /// Returns whether the commit index has advanced.
+    /// Commits the latest entry of the current term that a majority has stored (Figure 2, rules for
+    /// leaders). Returns whether the commit index has advanced. The caller has just learned that
+    /// one server has stored the log up to `replicated`.
     #[inline]
     pub(super) fn advance_commit_index(&mut self, replicated: Index) -> bool {
         replicated > *self.state.commit && self.commit_by_quorum()
@@ -36,7 +36,7 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Some(index) = reached.filter(is_committed) else {
             return false;
         };
-        // List the followers before committing, to include any whose removal is about to commit.
+        // Committing may remove a follower. List the followers first, so that it is notified too.
         let followers = self.peers();
         self.commit_through(index, index, true);
         for follower in followers {
@@ -46,8 +46,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         true
     }
 
-    /// The highest log index or read round that a quorum has reached, if it exceeds `above`.
-    /// `reached` returns each server's own index or round.
+    /// The highest log index or read round that a quorum has reached. Returns `None` unless the
+    /// result exceeds `above`. `reached(server)` is the index or round of one server.
     pub(super) fn reached_by_quorum(
         &self,
         purpose: Purpose,
@@ -62,9 +62,10 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 }
 
 impl<M: StateMachine, R: Rules, T> Step<'_, Raft<M, R>, InRole<'_, M, T>> {
-    /// Advances the commit index to `index`, capped at the end of the log, and applies the newly
-    /// committed entries. `leader` is the leader's commit index. Only the leader sets `responds`,
-    /// which enables responses to clients.
+    /// Commits and applies the entries up to `index`, but not beyond the end of the log.
+    ///
+    /// * `leader` is the leader's commit index.
+    /// * `responds` says whether to respond to clients. Only the leader responds.
     pub(super) fn commit_through(&mut self, index: Index, leader: Index, responds: bool) {
         let InRole {
             term: by,

@@ -79,8 +79,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Starts an election, preceded by a pre-vote if that is enabled. A non-member does not
-    /// campaign. It only forgets its leader, so that it can vote for candidates again.
+    /// Starts an election, preceded by a pre-vote if that is enabled. A non-member forgets its
+    /// leader instead of campaigning, because a server that has a leader may refuse to vote.
     pub(super) fn campaign(&mut self) {
         if !self.may_campaign() {
             return self.become_follower(None);
@@ -117,8 +117,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         self.send(from, Message::PreVote { term, granted });
     }
 
-    /// Handles a pre-vote response, which may answer an earlier request in the same term. Counting
-    /// a stale response is safe: at worst, the server campaigns as it would without pre-vote.
+    /// Handles a pre-vote response. A delayed response from an earlier attempt in the same term
+    /// also counts. That is safe: at worst, the server campaigns as it would without pre-vote.
     pub(super) fn on_pre_vote(&mut self, voter: ProcessId, term: Term, granted: bool) {
         let rules = &self.protocol.rules;
         if let Role::PreCandidate { votes } = &mut self.state.role
@@ -134,9 +134,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Whether the server rejects this vote or pre-vote request because it has a leader
-    /// (thesis §4.2.3, §9.6). Vote requests are rejected only if `ignores_candidates` is set, or if
-    /// the candidate is not a voter and so may have been removed from the cluster.
+    /// Whether the server rejects a request because it has a leader (thesis §4.2.3, §9.6). A server
+    /// that has a leader rejects:
+    ///
+    /// * every `RequestPreVote`;
+    /// * every `RequestVote`, if `ignores_candidates` is set;
+    /// * a `RequestVote` from a non-voter, which may have been removed from the cluster.
     #[inline]
     pub(super) fn ignores(&self, from: ProcessId, message: &Message<M>) -> bool {
         let may_ignore = match message {
@@ -149,8 +152,8 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         may_ignore && !(self.protocol.rules).hears_candidates(self.state.leader(self.me).is_some())
     }
 
-    /// Rejects a request for a vote or pre-vote. The response carries this server's term, which a
-    /// candidate in an earlier term adopts.
+    /// Rejects a request for a vote or pre-vote. The response carries this server's term, so that a
+    /// stale candidate can update its own term.
     pub(super) fn refuse_vote(&mut self, from: ProcessId, request: &Message<M>) {
         let (term, granted) = (self.state.term, false);
         let refusal = match request {
@@ -247,10 +250,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles the heartbeat timer. A leader sends heartbeats, or steps down if no quorum has
-    /// responded for an election timeout (thesis §6.2). On a follower, the timer means that the
-    /// leader has been silent for the minimum election timeout, so the follower forgets that leader
-    /// (thesis §4.2.3).
+    /// Handles the heartbeat timer, whose meaning depends on the role:
+    ///
+    /// * A leader sends heartbeats. With check quorum, it steps down instead if no quorum has
+    ///   responded for an election timeout (thesis §6.2).
+    /// * A follower forgets its leader, which has been silent for the minimum election timeout
+    ///   (thesis §4.2.3).
     pub(super) fn on_heartbeat(&mut self) {
         let Some(mut leader) = self.as_leader() else {
             return self.become_follower(None);

@@ -2,16 +2,18 @@
 
 use core::num::NonZeroU16;
 
-/// The extensions that a server uses. Without pre-vote, a server that was paused or partitioned
-/// deposes the leader when it rejoins. Without check quorum, a leader that can send but not receive
-/// messages may keep its followers from electing a new leader.
+/// The extensions that a server uses.
+///
+/// * Without pre-vote, a server that was paused or partitioned deposes the leader when it rejoins.
+/// * Without check quorum, a leader stays in office even if it cannot receive messages. Its
+///   heartbeats may then keep the followers from electing a new leader.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Extensions {
     /// Pre-vote (thesis §9.6): a server campaigns only once a quorum would vote for it. Servers
     /// that have a leader reject pre-votes.
     pub pre_vote: bool,
-    /// Whether a server that has a leader rejects vote requests and does not adopt a candidate's
-    /// term (thesis §4.2.3).
+    /// If set, a server rejects vote requests while it has a leader. The server does not adopt the
+    /// rejected candidate's term (thesis §4.2.3).
     pub ignores_candidates: bool,
     /// Check quorum (thesis §6.2): a leader steps down after this many heartbeats in a row without
     /// responses from a quorum. These heartbeats should span at least an election timeout.

@@ -9,13 +9,14 @@ use super::{Batch, Entries, Entry, Index, Position, Term};
 use crate::protocol::Permute;
 use crate::replicated_log::{Runs, write_entries};
 
-/// The entries after the latest snapshot. The log may also keep a *tail*: the last entries that the
-/// snapshot covers. The tail lets a lagging follower catch up without receiving the snapshot.
+/// The entries after the latest snapshot. The log may also keep its most recently compacted entries
+/// in memory. This *tail* lets a lagging follower catch up without receiving the snapshot.
 #[derive_where(Clone)]
 #[derive(Permute)]
 #[permute(no_ids)]
 pub struct Log<C> {
-    /// The position before the first entry in memory. Equal to `before` unless there is a tail.
+    /// The position before the first entry in memory. Equal to `before`, unless the log keeps a
+    /// tail of compacted entries.
     begin: Position,
     before: Position,
     last: Position,
@@ -42,8 +43,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// The position just before the first entry in memory, including the tail. Only entries after
-    /// this position can be sent to followers.
+    /// The position just before the first entry in memory, which may be a compacted entry in the
+    /// tail. Only entries after this position can be sent to followers.
     pub fn begin(&self) -> Position {
         self.begin
     }
@@ -80,7 +81,8 @@ impl<C> Log<C> {
         self.runs.term(index)
     }
 
-    /// The first index after the snapshot whose entry has the same term as the entry at `index`.
+    /// Finds the first entry with the same term as the entry at `index`. The result is never lower
+    /// than the first index after the snapshot.
     pub fn first_of_run(&self, index: Index) -> Option<Index> {
         let first = self.runs.first_of_run(index)?;
         Some(first.max(self.before.index + 1))
@@ -134,7 +136,7 @@ impl<C> Log<C> {
     pub fn truncate(&mut self, index: Index) {
         self.runs.truncate(index);
         self.last = self.runs.last().unwrap_or(self.before);
-        // This matters only in mutation tests: correct rules never truncate committed entries.
+        // Only the faulty rules of mutation tests truncate committed entries.
         self.committed = self.committed.min(self.last.index);
     }
 
@@ -156,8 +158,8 @@ impl<C> Log<C> {
         }
     }
 
-    /// Returns a copy of the log that is [compacted](Self::compact) for a snapshot whose last
-    /// position is `before`. This is cheaper than cloning and then compacting.
+    /// Returns a [compacted](Self::compact) copy of the log, more cheaply than cloning and then
+    /// compacting. `before` is the snapshot's last position.
     pub fn behind(&self, before: Position) -> Self {
         let mut log = Self::after(before);
         log.extend(&self.slice(before.index + 1, usize::MAX, |_| 0).0);

@@ -12,7 +12,7 @@ use crate::protocol::ProcessSet;
 pub struct Members {
     /// The last membership in the log, committed or not.
     pub latest: Membership,
-    /// The membership before `latest`. Equal to `latest` once `latest` is known to be committed.
+    /// The membership before `latest`, or `latest` itself if `is_committed` is true.
     pub previous: Membership,
     /// The last membership that is known to be committed.
     pub committed: Membership,

@@ -41,9 +41,9 @@ pub enum Message<M: StateMachine> {
         /// The leader's latest read round, which the response echoes (thesis §6.4).
         round: u64,
     },
-    /// Announces a new commit index to a follower that has been sent all entries, without waiting
-    /// for the next [`Message::AppendEntries`]. The follower responds only if the logs do not
-    /// match, or if the leader's term is stale.
+    /// A leader announces a new commit index without waiting for the next
+    /// [`Message::AppendEntries`]. The message goes to followers that have been sent all entries. A
+    /// follower responds only if the logs do not match, or if the leader's term is stale.
     Commit {
         /// The leader's term.
         term: Term,
@@ -67,7 +67,7 @@ pub enum Message<M: StateMachine> {
         term: Term,
         /// The index of `previous` in the request.
         rejected: Index,
-        /// The term of the follower's entry at that index. `None` if the follower's log is shorter.
+        /// The term of the follower's entry at `rejected`, or `None` if its log is too short.
         conflict: Option<Term>,
         /// The index of the follower's first entry with the conflicting term. If the follower's log
         /// is too short, this is the index after its last entry.
@@ -158,9 +158,11 @@ impl<M: StateMachine> Message<M> {
         }
     }
 
-    /// A substitute to deliver while this message is still arriving, or if the receiver cannot
-    /// store it. The substitute acts as a heartbeat, and changes no log. Returns `None` for kinds
-    /// of message that are always small.
+    /// Returns a small substitute for this message, or `None` if this kind of message is always
+    /// small. The substitute acts as a heartbeat, and changes no log.
+    ///
+    /// Deliver the substitute while the original is still arriving, or if the receiver cannot store
+    /// the original.
     pub fn keep_alive(&self) -> Option<Self> {
         match *self {
             Self::AppendEntries { term, round, .. } | Self::InstallSnapshot { term, round, .. } => {

@@ -19,15 +19,15 @@
 //!    [`DiskState::apply`](crate::protocol::DiskState::apply), and pass it to the server in
 //!    [`Input::Start`]. Then step the server with one input at a time.
 //! 2. *Batches.* Combine waiting commands into one [`Request::Propose`], and waiting queries into
-//!    one [`Request::Read`]. A batch of commands costs one record, and one message per follower if
-//!    it fits in a message.
+//!    one [`Request::Read`]. A batch of commands costs one record. Each follower receives the batch
+//!    in one message, unless the batch is too large.
 //! 3. *Effects.* Pass them in order through one [`HoldBack`](crate::protocol::HoldBack) queue. A
 //!    follower's response waits for its record. A leader writes to its disk in parallel with
 //!    replication (thesis §10.2.1), and requests an [`Input::Durable`] for its record.
 //! 4. *Group commit.* Sync many records at once, and then release the effects that waited for them.
-//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives their durations, and the number
-//!    of heartbeats for [`Extensions`]. The heartbeat interval must be well above the round-trip
-//!    time, and the election timeout must be randomised (§5.6, §9.3).
+//! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives each timer's duration. It also
+//!    gives the heartbeat count that [`Extensions`] needs. The heartbeat interval must be well
+//!    above the round-trip time, and the election timeout must be randomised (§5.6, §9.3).
 //! 6. *Messages.* They may be lost, duplicated and delayed. Reordering should be rare, because a
 //!    leader treats it as loss. While a large message is arriving, step the receiver with the
 //!    message's [keep-alive](Message::keep_alive).
@@ -187,12 +187,12 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         Self { lag_max, ..self }
     }
 
-    /// Makes a follower ignore candidates only for the *minimum* election timeout after it last
-    /// heard from its leader (thesis §4.2.3). By default, a follower ignores them until its own
-    /// randomised timeout expires, so a failover must wait until a majority has timed out.
+    /// Shortens failover: a follower stops ignoring candidates once its leader has been silent for
+    /// the *minimum* election timeout (thesis §4.2.3). By default, each follower waits for its own
+    /// randomised timeout, so no candidate can win until a majority has timed out.
     ///
-    /// With this option, a follower that has a leader sets [`Timer::Heartbeat`]. On a follower,
-    /// that timer must run for the minimum election timeout.
+    /// The follower measures the silence with [`Timer::Heartbeat`]. On a follower, the driver must
+    /// therefore run that timer for the minimum election timeout.
     #[must_use]
     pub fn with_minimum_timeout(self) -> Self {
         Self {

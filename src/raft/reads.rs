@@ -1,12 +1,15 @@
 //! ReadIndex: linearizable reads that append nothing to the log (§8; thesis §6.4).
 //!
-//! A read must see every write that was acknowledged before the read began. This requires two
-//! precautions. First, the leader may have been deposed without knowing it, so it waits until a
-//! quorum responds to a message sent after the read began. Second, a new leader does not know the
-//! latest commit index, so it waits until an entry of its own term is committed and applied.
+//! A read must see every write that was acknowledged before the read began. The leader therefore
+//! takes two precautions:
 //!
-//! Each read request starts a new *round*. The leader's messages carry the round number and
-//! responses echo it, so the leader can tell which ones answer a message sent after the read began.
+//! * The leader may have been deposed without knowing it. It sends a message after the read begins,
+//!   and waits until a quorum responds.
+//! * A new leader does not know the latest commit index. It waits until an entry of its own term is
+//!   committed and applied.
+//!
+//! The leader starts a new *round* for each read request. Messages carry the round number and
+//! responses echo it, so responses to older messages do not count for the read.
 
 use alloc::vec::Vec;
 

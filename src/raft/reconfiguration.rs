@@ -10,13 +10,15 @@
 //! ```
 //!
 //! A server uses the last membership in its log, committed or not. The leader decides the next
-//! stage from its log alone, so a new leader finishes a change that its predecessor began. That
-//! leader can be a learner, which then promotes itself.
+//! stage from its log alone, so a new leader finishes a change that its predecessor began. If the
+//! new leader is a learner, it promotes itself.
 //!
-//! Unlike a direct single-server change, joint consensus does not require the leader to commit an
-//! entry of its own term first. Competing changes that start from the same voters both need a
-//! majority of those voters, so their quorums overlap. Once a joint membership is committed, only
-//! one membership can follow it.
+//! A leader may begin a change before it has committed an entry of its own term. That would be
+//! unsafe with direct single-server changes. It is safe with joint consensus for two reasons:
+//!
+//! * If two competing changes start from the same voters, each needs a majority of those voters.
+//!   Their quorums therefore overlap.
+//! * A committed joint membership has only one possible successor.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -95,7 +97,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let (rules, commit) = (&self.protocol.rules, *self.state.commit);
         let progress = self.state.role.progress.get(learner);
         let matched = progress.map_or(0, |its| its.matched);
-        // Check `lag_max` before `may_lack_entries_after`, to bound how many entries it scans.
+        // `may_lack_entries_after` scans the missing entries. Check `lag_max` first, to bound the
+        // scan.
         rules.is_caught_up(matched, commit, 0)
             || rules.is_caught_up(matched, commit, self.protocol.lag_max)
                 && self.may_lack_entries_after(matched)
@@ -114,8 +117,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
     /// Appends a configuration entry, which takes effect at once.
     ///
-    /// The entry belongs to no client session. Otherwise the session could expire, and the state
-    /// machine would skip a membership that was already in effect.
+    /// The entry belongs to no client session, because the state machine skips the entries of
+    /// expired sessions. It must not skip a membership that is already in effect.
     fn append_membership(&mut self, membership: Membership) {
         let command = M::membership_command(membership);
         let command = command.expect("a state machine that changes members has such commands");
@@ -140,8 +143,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     }
 
     /// Transfers leadership from a removed leader to a voter that has the whole log
-    /// (thesis §4.2.2). Such a voter exists, because a removed leader accepts no proposals, so the
-    /// majority that committed its removal has every entry.
+    /// (thesis §4.2.2). Such a voter exists: the leader accepted no proposals after its removal,
+    /// and a majority has stored the removal.
     fn name_successor(&mut self, members: &Members) {
         let last = self.state.log.last().index;
         let has_log = |server: &ProcessId| {

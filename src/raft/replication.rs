@@ -77,8 +77,9 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
     /// Handles a report that the leader's own log is durable up to `index`. Only now does the
     /// leader count itself towards the quorum for those entries.
     ///
-    /// The report cannot be left over from an earlier term. Such a report is delivered by the time
-    /// the server's vote for itself is durable, which is before any other server can vote for it.
+    /// The report always belongs to the current term. The server's vote for itself had to be
+    /// durable before any peer could vote for it. All reports from earlier terms were delivered by
+    /// then.
     pub(super) fn on_durable(&mut self, index: Index) {
         let durable = &mut self.state.role.durable;
         *durable = index.max(*durable);
@@ -124,8 +125,8 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         self.send_behind(previous, entries, to);
     }
 
-    /// Sends a heartbeat. It omits any entries that the follower lacks, because they would be
-    /// wasted if the follower is down.
+    /// Sends a heartbeat without entries, even if the follower lags. The follower may be down, so
+    /// sending entries could waste bandwidth.
     fn send_heartbeat(&mut self, to: ProcessId) {
         let previous = self.state.role.progress[to].next - 1;
         match previous < self.state.log.begin().index {
@@ -211,9 +212,11 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
 
 impl<M: StateMachine> State<M> {
     /// Whether `response` rejects entries that the follower has already acknowledged to this
-    /// leader. The leader ignores such a rejection, because it may be older than the
-    /// acknowledgement. On FIFO links, however, it proves that the follower has lost the entries,
-    /// for example because its disk was restored from an older copy.
+    /// leader.
+    ///
+    /// On FIFO links, such a rejection proves that the follower has lost the entries. For example,
+    /// its disk may have been restored from an older copy. The protocol itself ignores the
+    /// rejection, because it allows for reordered messages.
     pub fn shows_lost_entries(&self, follower: ProcessId, response: &Message<M>) -> bool {
         let (Role::Leader(leader), Message::NotAppended { term, rejected, .. }) =
             (&self.role, response)

@@ -90,9 +90,9 @@ pub trait Rules: Send + Sync {
         answered == current && granted
     }
 
-    /// A leader updates a follower's progress only from responses of its current term (thesis,
-    /// appendix B: DropStaleResponse). Entries that it sent in an earlier term may have been
-    /// overwritten since.
+    /// A leader updates a follower's progress only from responses of the current term (thesis,
+    /// appendix B: DropStaleResponse). An older response may acknowledge entries that have since
+    /// been overwritten.
     fn counts_answer(&self, current: Term, answered: Term) -> bool {
         answered == current
     }
@@ -129,14 +129,14 @@ pub trait Rules: Send + Sync {
         leader.min(last_new)
     }
 
-    /// A voter requires an up-to-date log even from the target of a leadership transfer, because
-    /// `TimeoutNow` may have been delayed (thesis §3.10).
+    /// A voter requires an up-to-date log even from the target of a leadership transfer
+    /// (thesis §3.10). `TimeoutNow` may be delayed, and the target may fall behind in the meantime.
     fn compares_logs_in_transfer(&self) -> bool {
         true
     }
 
-    /// A server persists its own commit index, not the leader's, because its entries between the
-    /// two may conflict with the leader's log (thesis §3.8).
+    /// A follower persists its own commit index, not the leader's (thesis §3.8). Beyond its own
+    /// commit index, the follower may hold entries that conflict with the leader's log.
     fn persists_commit(&self, own: Index, leader: Index) -> Index {
         let _ = leader;
         own
@@ -148,9 +148,9 @@ pub trait Rules: Send + Sync {
         entry == current
     }
 
-    /// The index that a server records on disk as committed: its commit index, not its last index.
-    /// Persisting it is only an optimisation, because a restarted server could also learn the
-    /// commit index from a leader (thesis §3.8).
+    /// A server marks its log as committed on disk only up to `commit`, not up to `last`. The mark
+    /// is an optimisation: a restarted server could also learn the commit index from a leader
+    /// (thesis §3.8).
     fn marks(&self, commit: Index, last: Index) -> Index {
         let _ = last;
         commit
@@ -181,8 +181,8 @@ pub trait Rules: Send + Sync {
         last <= commit
     }
 
-    /// A chunk extends a partly received snapshot only if both belong to the same snapshot (Figure
-    /// 13). Snapshots are identified by their last positions.
+    /// A server adds a chunk to a partly received snapshot only if the chunk belongs to that
+    /// snapshot (Figure 13). Snapshots are identified by their last positions.
     fn continues_snapshot(&self, so_far: Position, last: Position) -> bool {
         so_far == last
     }
@@ -225,15 +225,18 @@ pub trait Rules: Send + Sync {
         members.is_committed && members.latest.change_to(proposed.next) == Ok(proposed)
     }
 
-    /// A learner may become a voter once it has responded, and lacks at most `lag_max` committed
-    /// entries (thesis §4.2.1). A voter that is far behind could stall commitment.
+    /// A learner may become a voter if it has responded and is within `lag_max` entries of the
+    /// commit index (thesis §4.2.1). A voter that is far behind could stall commitment.
     fn is_caught_up(&self, matched: Index, commit: Index, lag_max: u64) -> bool {
         matched > 0 && commit.saturating_sub(matched) <= lag_max
     }
 
-    /// A lagging learner may be promoted only if the committed entries that it lacks fit in one
-    /// message, and none of them changes the membership or the members' metadata. This ensures that
-    /// the learner has stored the entry that added it, and all earlier entries.
+    /// Whether a learner may be promoted although it lacks some committed entries. The missing
+    /// entries must meet two conditions:
+    ///
+    /// * They fit in one message.
+    /// * They change neither the membership nor the members' metadata. The learner has therefore
+    ///   stored the log up to and including its own addition.
     fn may_lag(&self, bytes: usize, message_bytes_max: usize, concern_members: bool) -> bool {
         bytes <= message_bytes_max && !concern_members
     }
@@ -245,8 +248,8 @@ pub trait Rules: Send + Sync {
         last <= acknowledged
     }
 
-    /// The cluster enters joint consensus once all learners have caught up (§6). A direct switch
-    /// would let the old and the new voters form disjoint majorities.
+    /// The cluster enters joint consensus once all learners have caught up (§6). Without the joint
+    /// stage, the old and the new voters could form disjoint majorities.
     fn after_catch_up(&self, membership: Membership) -> Membership {
         let stage = Stage::Joint;
         Membership {
@@ -255,8 +258,9 @@ pub trait Rules: Send + Sync {
         }
     }
 
-    /// A leader begins the next stage of a change once the current stage is committed (§6). This
-    /// also applies to a new leader that has appended only its no-op.
+    /// A leader begins the next stage of a change once the current stage is committed (§6). A new
+    /// leader continues its predecessor's change in the same way. `is_new_leader` means that the
+    /// leader has appended only its no-op.
     fn continues_change(&self, members: &Members, is_new_leader: bool) -> bool {
         let _ = is_new_leader;
         members.is_committed
@@ -265,9 +269,9 @@ pub trait Rules: Send + Sync {
     /// A member may campaign until it knows that its removal is committed (thesis §4.2.2), because
     /// it may have the only log that can win an election.
     ///
-    /// Learners may campaign for the same reason. In joint consensus, a candidate may need the vote
-    /// of a server that is still a learner according to its own log. If that log is more up to
-    /// date, the learner refuses its vote, so it must be able to win the election itself.
+    /// A learner may campaign for the same reason. Suppose that candidate C is in joint consensus
+    /// and needs the vote of server L, but L's log still lists L as a learner. If L's log is more
+    /// up to date than C's, L refuses the vote. C cannot win, so L must be able to campaign.
     fn may_campaign(&self, server: ProcessId, members: &Members) -> bool {
         members.replicas().contains(server)
     }
