@@ -3,9 +3,9 @@
 use quorate::cluster::{Cluster, Envelope};
 use quorate::multi_paxos::{Message, MultiPaxos, Output, Role};
 use quorate::protocol::{DiskState, ProcessId};
-use quorate::replicated_log::Output::Refused;
+use quorate::replicated_log::Output::{Malformed, Refused};
 use quorate::replicated_log::{
-    ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Refusal, Register, Request, Timer,
+    Chunk, ClientId, ENTRY_BYTES, Limits, Origin, Proposal, Refusal, Register, Request, Timer,
 };
 
 type Servers = Cluster<MultiPaxos<Register>>;
@@ -40,6 +40,13 @@ fn elect(cluster: &mut Servers, [leader, voter]: [ProcessId; 2]) {
 fn propose(cluster: &mut Servers, leader: ProcessId, origin: Option<Origin>, command: u8) {
     let proposal = Proposal::Command { origin, command };
     cluster.submit(leader, Request::Propose(vec![proposal]));
+}
+
+fn refusal(cluster: &mut Servers) -> Option<Refusal> {
+    match cluster.outputs.pop() {
+        Some((A, Output::Common(Refused { why, .. }))) => Some(why),
+        _ => None,
+    }
 }
 
 fn ballots(cluster: &Servers, server: ProcessId) -> Vec<u64> {
@@ -299,15 +306,15 @@ fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_l
     elect(&mut cluster, [A, B]);
     propose(&mut cluster, A, None, 1);
     settle_between(&mut cluster, [A, B]);
-    let refusal = |cluster: &mut Servers| match cluster.outputs.pop() {
-        Some((A, Output::Common(Refused { why, .. }))) => Some(why),
-        _ => None,
-    };
     // The first attempt reaches nobody.
     cluster.submit(A, Request::Transfer(Some(C)));
     propose(&mut cluster, A, None, 2);
     assert_eq!(refusal(&mut cluster), Some(Refusal::Transferring));
+    cluster.submit(A, Request::Transfer(Some(B)));
+    assert_eq!(refusal(&mut cluster), Some(Refusal::Transferring));
     (0..2).for_each(|_| cluster.expire(A, Timer::Heartbeat));
+    assert_eq!(refusal(&mut cluster), Some(Refusal::NotTransferred));
+    cluster.submit(A, Request::Transfer(Some(ProcessId(3))));
     assert_eq!(refusal(&mut cluster), Some(Refusal::NotTransferred));
     cluster.in_flight.clear();
 
@@ -317,4 +324,52 @@ fn a_leader_refuses_proposals_until_the_target_of_a_transfer_has_caught_up_and_l
         let state = cluster.state(server).unwrap();
         assert_eq!((state.leader(server), state.commit), (Some(C), 1));
     }
+}
+
+#[test]
+fn a_leader_refuses_proposals_and_reads_beyond_its_limits_until_it_has_served_the_others() {
+    let mut cluster = servers(Limits {
+        uncommitted_max: 1,
+        reads_max: 1,
+        ..Limits::default()
+    });
+    elect(&mut cluster, [A, B]);
+    for _ in 0..2 {
+        for expected in [None, Some(Refusal::Full)] {
+            propose(&mut cluster, A, None, 1);
+            assert_eq!(refusal(&mut cluster), expected);
+            cluster.submit(A, Request::Read(vec![(0, ())]));
+            assert_eq!(refusal(&mut cluster), expected);
+        }
+        cluster.settle();
+    }
+    assert_eq!(cluster.state(A).unwrap().commit, 2);
+}
+
+#[test]
+fn a_malformed_snapshot_is_reported_and_downloaded_again() {
+    let mut cluster = servers(Limits {
+        tail_bytes_max: 0,
+        ..Limits::default()
+    });
+    elect(&mut cluster, [A, B]);
+    propose(&mut cluster, A, None, 1);
+    settle_between(&mut cluster, [A, B]);
+    cluster.submit(A, Request::Compact);
+    cluster.expire(A, Timer::Heartbeat);
+    while !matches!(
+        cluster.outputs.last(),
+        Some((C, Output::Common(Malformed { .. })))
+    ) {
+        for envelope in &mut cluster.in_flight {
+            if let Message::Install { part, .. } = &mut envelope.message {
+                part.chunk = Chunk::Machine(9);
+            }
+        }
+        assert!(cluster.deliver_next());
+        assert_eq!(cluster.state(C).unwrap().commit, 0);
+    }
+    cluster.expire(A, Timer::Heartbeat);
+    cluster.settle();
+    assert_eq!(cluster.state(C).unwrap().applied.machine, Register(vec![1]));
 }
