@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use crate::load::Writers;
-use crate::upgrade::old_program;
+use crate::upgrade::{created_by, old_program};
 
 fn ids(rows: &[Value]) -> Vec<u64> {
     Vec::from_iter(rows.iter().map(|row| row["node"].as_u64().unwrap()))
@@ -281,7 +281,10 @@ fn the_65th_id_is_refused_with_the_way_out() {
 #[test]
 #[ignore = "builds the released program from git history: .ci/nightly runs it"]
 fn released_nodes_block_a_change_and_released_clients_survive_one() {
-    let (old, cluster) = (old_program("9b648b5"), with_snapshots());
+    let old = old_program("9b648b5");
+    let (cluster, mut made) = created_by(&old, "raft");
+    made.stop();
+    cluster.edit("snapshot-bytes = 67108864", "snapshot-bytes = 4000");
     let start_old = |node| {
         let command = serve_with(&old, &cluster.file(), node, &cluster.node(node));
         Running::start(command)

@@ -29,6 +29,18 @@ pub fn old_program(commit: &str) -> PathBuf {
     String::from_utf8(output.stdout).unwrap().trim_end().into()
 }
 
+/// Starts a new cluster with a released program, so that the program can open its stores.
+pub fn created_by(old: &Path, protocol: &str) -> (Cluster, Running) {
+    let cluster = Cluster::new();
+    let mut make = command_of(old, ["cluster", "--room-bytes", "0", "--directory"]);
+    make.arg(cluster.data())
+        .args(["--protocol", protocol])
+        .args(["--port", &cluster.addresses()[0].port().to_string()]);
+    let mut made = Running::start(make);
+    made.says("3 nodes serve");
+    (cluster, made)
+}
+
 /// Converts a stopped node's store. Returns the command's output.
 pub fn convert(node: &Path, flag: &str) -> String {
     let mut command = quorate(["convert", flag, "--directory"]);
@@ -103,13 +115,7 @@ fn a_leader_of_multi_paxos_hands_over_only_to_an_upgraded_node() {
 
 fn upgrade_and_downgrade(release: &str, protocol: &str, replaces_a_node: bool) {
     let (old, new) = (old_program(release), current_program());
-    let cluster = Cluster::new();
-    let mut make = command_of(&old, ["cluster", "--room-bytes", "0", "--directory"]);
-    make.arg(cluster.data())
-        .args(["--protocol", protocol])
-        .args(["--port", &cluster.addresses()[0].port().to_string()]);
-    let mut made = Running::start(make);
-    made.says("3 nodes serve");
+    let (cluster, mut made) = created_by(&old, protocol);
     let mut members = [0, 1, 2];
     if replaces_a_node {
         let mut replace = command_of(&old, ["member", "replace", "2", "--timeout", "100"]);
