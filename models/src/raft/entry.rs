@@ -123,6 +123,18 @@ impl Declaration for RaftEntry {
             breaks: CATCHES_UP,
         },
         Exception::Moved {
+            mutant: "jams-window",
+            instance: "catches-up",
+            flags: "--terms 1 --terms-left 2 --commands 2 --in-flight-max 2",
+            breaks: CATCHES_UP,
+        },
+        Exception::Moved {
+            mutant: "never-probes",
+            instance: "catches-up-by-snapshot",
+            flags: "--terms 1 --terms-left 2 --drops 1 --in-flight-max 1",
+            breaks: CATCHES_UP,
+        },
+        Exception::Moved {
             mutant: "counts-earlier-votes",
             instance: "election",
             flags: "--terms 2 --forgets-spent false",
