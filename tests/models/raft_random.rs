@@ -10,8 +10,9 @@ use quorate::raft::Role;
 use quorate_checker::Claimed;
 use quorate_checker::quotient::SAME_STEPS;
 use quorate_checker::{Condition, Property};
+use quorate_models::catalogue;
 use quorate_models::raft::mutants::{MUTANTS, Mutant, unmutated};
-use quorate_models::raft::parameters::{Parameters, instances};
+use quorate_models::raft::parameters::Parameters;
 use quorate_models::raft::properties::AnyRaft;
 use quorate_models::raft::{Model, application::Clients, model};
 use quorate_models::reduction::SPENT;
@@ -215,13 +216,13 @@ fn is_of_an_extension(bug: &Mutant) -> bool {
     if crate::combinations::is_generated(bug.instance) {
         return true;
     }
-    let mut named = instances().into_iter();
-    let named = named.find(|named| named.name == bug.instance);
+    let mut named = catalogue::model("raft").unwrap().instances().into_iter();
+    let named = named.find(|named| named.instance == bug.instance);
     let parameters = named.expect("a named instance").parameters;
-    parameters.pre_vote
-        || parameters.check_quorum > 0
-        || parameters.stranger
-        || parameters.unmarked_max > 0
+    parameters["pre_vote"] != false
+        || parameters["check_quorum"] != 0
+        || parameters["stranger"] != false
+        || parameters["unmarked_max"] != 0
 }
 
 /// What walks find that have a bug.
@@ -247,7 +248,8 @@ fn walks_find_every_bug_but_those_that_only_a_read_in_a_rare_place_shows() {
             && !TOO_RARE.contains(&bug.name)
             && !is_of_an_extension(bug)
     };
-    for bug in MUTANTS.iter().filter(is_common) {
-        assert!(found(bug).is_some(), "{}", bug.name);
-    }
+    let bugs = Vec::from_iter(MUTANTS.iter().filter(is_common));
+    assert!(bugs.len() >= 25, "only {} bugs", bugs.len());
+    let missed = bugs.into_iter().filter(|bug| found(bug).is_none());
+    assert_eq!(Vec::from_iter(missed.map(|bug| bug.name)), [""; 0]);
 }
