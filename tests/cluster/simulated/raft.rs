@@ -44,7 +44,12 @@ type Change = fn(&mut Site, &mut MemberSettings);
 const MISCONFIGURED: [(&str, Change, Violation, &str); 5] = [
     (
         "UnlimitedRedialPause",
-        |site, _| site.settings.transport.redial_max = Duration::from_secs(1 << 20),
+        |site, _| {
+            // A node with an empty store would delay its first campaign by the same time.
+            if site.store.bytes(site.me).is_ok_and(|bytes| bytes > 0) {
+                site.settings.transport.redial_max = Duration::from_secs(1 << 20);
+            }
+        },
         Late,
         "a reconnection",
     ),
