@@ -113,9 +113,10 @@ pub(crate) async fn scenario(plan: Plan) -> Option<()> {
         decide_all(&run).await?;
     }
     let own = async {
-        match fastrand::u8(..3) {
+        match fastrand::u8(..4) {
             0 => check_duel(&run).await,
             1 => drills::serve_with_full_disks(&run, fastrand::choice(run.members())?).await,
+            2 => outgrow_disk(&run).await,
             _ => check_exhausted_node(&run).await,
         }
     };
@@ -135,6 +136,36 @@ async fn decide_all(run: &Run) -> Option<()> {
         workload.recovers(Unavailable, "a write", decide).await?;
     }
     Some(())
+}
+
+/// A node always has space for the next value, but eventually not for a checkpoint of all values.
+/// Its disk reports a checkpoint that uses up the reserve.
+async fn outgrow_disk(run: &Run) -> Option<()> {
+    const VALUE_BYTES: u64 = 1 << 15;
+    const VALUES: u64 = 16;
+    let (node, reserve) = (fastrand::choice(run.spare())?, run.0.plan.settings.reserve);
+    if reserve > VALUES * VALUE_BYTES {
+        return None;
+    }
+    tracing::warn!("the registers outgrow the disk of node {node}");
+    let client = run.connect(PATIENCE);
+    for number in 0..VALUES {
+        let _tight = disk::space::leave_free(node, reserve + 3 * VALUE_BYTES);
+        let value = Bytes::from(vec![1; VALUE_BYTES as usize]);
+        let write = async || {
+            client
+                .write(format!("filler {number}"), value.clone())
+                .await
+        };
+        (run.1
+            .recovers(Unavailable, "a write beside a tight disk", write))
+        .await?;
+        sleep(run.1.bounds().request()).await;
+    }
+    // A write starts the next checkpoint, once the postponed one has finished.
+    sleep(disk::LOOK + run.1.bounds().request()).await;
+    let writes = async || write_promptly(run, &client).await;
+    run.1.recovers(Unavailable, "prompt writes", writes).await
 }
 
 /// A node whose disk is exhausted must store nothing further, while the others serve.

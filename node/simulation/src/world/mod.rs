@@ -43,7 +43,8 @@ pub struct Defects {
     pub skips_rewrites: bool,
     /// The thread that writes snapshots and checkpoints always sees plenty of free space.
     pub hides_full_disks: bool,
-    /// Nodes accept and start 65,536 requests at once and resend after a fixed time, whatever their latency.
+    /// Nodes accept and start 65,536 requests at once, and resend after a fixed time. Their
+    /// transport lets nearly all retransmissions through.
     pub lacks_windows: bool,
 }
 

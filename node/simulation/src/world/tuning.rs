@@ -41,7 +41,7 @@ pub(super) fn value(tunable: Tunable) -> usize {
     if defects().lacks_windows {
         match name.split_once(' ') {
             Some((_, "started requests" | "accepted requests")) => return 1 << 16,
-            Some((_, "of the resend timeout")) => return 1,
+            Some((_, "of the resend timeout") | ("remembered", "messages")) => return 1,
             _ => {}
         }
     }
