@@ -210,7 +210,7 @@ struct Linearization<'a, 'b, S: Specification> {
     search: &'a Search<'b, S>,
     last: usize,
     past: Places,
-    /// The operations whose responses must be explained.
+    /// The operations whose responses the order must reproduce.
     asked: Places,
     /// The state of each object.
     states: Vec<S::State>,

@@ -124,8 +124,8 @@ pub trait Rules: Send + Sync {
     /// A server refuses a pre-vote if the pre-candidate would need a long download to catch up,
     /// because the server itself is then the better candidate.
     ///
-    /// The exception is a server whose own campaign has failed. That server may be unable to reach
-    /// a quorum, so it supports the pre-candidate.
+    /// A voter whose own campaign has failed grants the pre-vote anyway, because that voter may be
+    /// unable to reach a quorum.
     fn supports(&self, is_long_download: bool, has_failed: bool) -> bool {
         !is_long_download || has_failed
     }

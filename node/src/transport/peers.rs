@@ -273,7 +273,7 @@ impl Peers {
     }
 
     /// Handles a running peer that has recorded a different store id for this node. Stops this node
-    /// if the roster rule `yields` requires it.
+    /// if `roster::Rules::yields` returns `true`.
     pub(super) fn on_contradiction(&self, peer: ProcessId) {
         if roster_rules().yields(&self.roster(), !self.probation_left().is_zero()) {
             // Only the first such peer is reported, so ignore later ones.

@@ -87,7 +87,7 @@ pub enum Record<K, V> {
     },
     /// A backup has applied a write.
     Replicated(Replicated<K, V>),
-    /// The tickets of applied writes that a process may still resend. Written by compaction.
+    /// The tickets of a process's applied writes, kept to detect duplicates. Written by compaction.
     Applied(ProcessId, Repeatable<u64>),
 }
 
