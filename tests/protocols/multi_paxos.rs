@@ -357,6 +357,7 @@ fn a_malformed_snapshot_is_reported_and_downloaded_again() {
     settle_between(&mut cluster, [A, B]);
     cluster.submit(A, Request::Compact);
     cluster.expire(A, Timer::Heartbeat);
+    let mut deliveries = 0..100;
     while !matches!(
         cluster.outputs.last(),
         Some((C, Output::Common(Malformed { .. })))
@@ -366,7 +367,7 @@ fn a_malformed_snapshot_is_reported_and_downloaded_again() {
                 part.chunk = Chunk::Machine(9);
             }
         }
-        assert!(cluster.deliver_next());
+        assert!(deliveries.next().is_some() && cluster.deliver_next());
         assert_eq!(cluster.state(C).unwrap().commit, 0);
     }
     cluster.expire(A, Timer::Heartbeat);
