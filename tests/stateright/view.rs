@@ -4,6 +4,8 @@ use std::fmt::{self, Debug};
 use std::process::ExitCode;
 
 use quorate_checker::report::{Outcome, RunReport};
+use quorate_checker::sequence::{Beat, Sequence, TurningPoint};
+use quorate_checker::shown::Colours;
 use quorate_checker::{Checkable, Condition, ModelCheck, Property};
 use stateright::Expectation::Eventually;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
@@ -272,4 +274,36 @@ fn a_run_that_stutters_shows_its_last_state_once_and_gets_no_advice_on_fairness(
     );
     assert_eq!(message.matches("on disk: hello").count(), 1, "{message}");
     assert!(!message.contains("`ModelCheck::"), "{message}");
+}
+
+#[test]
+fn the_names_of_lanes_and_the_label_of_a_partition_stay_inside_a_narrow_diagram() {
+    for (lanes, length) in itertools::iproduct!(1..=12, [1, 13, 60]) {
+        let sequence = Sequence {
+            has_application: true,
+            lanes: vec!["#".repeat(length); lanes],
+            beats: vec![Beat {
+                turning_point: Some(TurningPoint::Partition("#, ".repeat(lanes))),
+                ..Beat::default()
+            }],
+            flights: Vec::new(),
+            outages: Vec::new(),
+        };
+        let svg = sequence.draw(320, Colours::Light);
+        let svg = roxmltree::Document::parse(&svg).unwrap();
+        let number = |of: roxmltree::Node, key| of.attribute(key).unwrap().parse::<f64>().unwrap();
+        let (width, mut shown) = (number(svg.root_element(), "width"), 0);
+        for node in svg.descendants().filter(|it| it.has_tag_name("text")) {
+            let text = node.text().unwrap();
+            let extent = 6.7 * text.len() as f64;
+            let left = match node.attribute("class").unwrap() {
+                "quorate-name" => number(node, "x") - extent / 2.0,
+                "quorate-partition-text" => number(node, "x"),
+                _ => continue,
+            };
+            assert!(0.0 <= left && left + extent <= width, "{lanes}: {text}");
+            shown += text.matches('#').count();
+        }
+        assert_eq!(shown, lanes * (length + 1));
+    }
 }

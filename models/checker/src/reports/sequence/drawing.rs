@@ -103,10 +103,14 @@ struct Layout<'a> {
 
 impl<'a> Layout<'a> {
     fn new(sequence: &'a Sequence, width: u16) -> Self {
-        let width = i32::from(width).max(WIDTH_MIN);
         let count = i32::try_from(sequence.lanes.len()).expect("few processes");
-        let left = APPLICATION + FIRST;
-        let apart = (width - SIDE - left) / count.max(1);
+        let names = sequence.lanes.iter().map(|name| self::width(name) + 8);
+        let widest = names.max().unwrap_or(0);
+        // A name is centred on its lane, so the outer lanes need room for half a name.
+        let (left, right) = ((APPLICATION + FIRST).max(widest / 2), widest / 2);
+        let width = i32::from(width).max(WIDTH_MIN.max(left + count * SIDE + right));
+        let apart_max = 4 * (width - left - right) / (4 * count - 3).max(1);
+        let apart = apart_max.min((width - SIDE - left) / count.max(1));
         let lanes = (0..count).map(|lane| left + apart / 4 + lane * apart);
         let mut layout = Self {
             lanes: lanes.collect(),
@@ -117,17 +121,15 @@ impl<'a> Layout<'a> {
             bottom: 0,
         };
         // Names that would meet stand below each other.
-        let widest = sequence
-            .lanes
-            .iter()
-            .map(|name| self::width(name) + 8)
-            .max();
-        let levels = (widest.unwrap_or(0) + apart - 1) / apart.max(1);
+        let levels = (widest + apart - 1) / apart.max(1);
         layout.top = 26 + levels.max(1) * LINE;
         let mut top = layout.top + MARGIN;
         for beat in &sequence.beats {
             let first = top + MARGIN;
             let mut next = first;
+            if let Some(turning_point) = &beat.turning_point {
+                next += LINE * i32::try_from(layout.label(turning_point).len()).expect("few lines");
+            }
             let mut placed = Vec::new();
             for line in &beat.lines {
                 let lane = beat.lane.expect("text stands beside a lane");
@@ -148,6 +150,12 @@ impl<'a> Layout<'a> {
         }
         layout.bottom = top;
         layout
+    }
+
+    /// The lines of a turning point's label.
+    fn label(&self, turning_point: &TurningPoint) -> Vec<String> {
+        let room = (self.width - SIDE - APPLICATION - INDENT) * 10 / CHARACTER;
+        wrapped(&turning_point.text(), room.unsigned_abs() as usize)
     }
 
     /// Whether the text of a lane is on its left.
@@ -336,11 +344,10 @@ fn draw_turning_point(
     let (left, right) = (APPLICATION - 20, layout.width - SIDE);
     svg.line(class, (left, band.first), (right, band.first));
     let text = format!("{class}-text");
-    svg.words(
-        &text,
-        (APPLICATION + INDENT, band.first),
-        &turning_point.text(),
-    );
+    for (row, line) in (0..).zip(layout.label(turning_point)) {
+        let at = (APPLICATION + INDENT, band.first + row * LINE);
+        svg.words(&text, at, &line);
+    }
 }
 
 /// A message's way. Into the own lane it goes in an arc.
