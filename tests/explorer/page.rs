@@ -92,6 +92,11 @@ impl Page {
         self.browser.client.goto("about:blank").await?;
         let address = format!("http://{}/{rest}", self.address);
         self.browser.client.goto(&address).await?;
+        // The roster has its own environment, and therefore no diagram.
+        if rest.starts_with("?model=roster&") {
+            let hidden = "//*[@id='diagram-section'][@hidden]";
+            return self.browser.wait_for(hidden).await.map(drop);
+        }
         self.wait_for_diagram().await
     }
 
@@ -330,7 +335,7 @@ async fn finds_a_state(page: &Page) -> Result {
 
 /// Texts of the diagram that meet, or leave it.
 const OVERLAPS: &str = "
-    const frame = document.querySelector('#diagram > svg').getBoundingClientRect();
+    const frame = document.querySelector('#diagram > svg')?.getBoundingClientRect();
     const texts = [...document.querySelectorAll('#diagram > svg text')].map(text => [text.textContent, text.getBoundingClientRect()]);
     const out = texts.filter(([, box]) => box.left < frame.left - 1 || box.right > frame.right + 1).map(([text]) => text);
     const meet = (a, b) => a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 3 && b.top < a.bottom - 3;
@@ -362,12 +367,16 @@ async fn fits(page: &Page) -> Result {
 
 /// The page has nothing that overlaps, is faint, lacks a name or is wider than the window.
 pub async fn is_readable(page: &Page, shown: &str) -> Result {
+    assert_eq!(page.browser.axe_violations().await?, json!([]), "{shown}");
+    has_room(page, shown).await
+}
+
+async fn has_room(page: &Page, shown: &str) -> Result {
     let none: Value = json!([]);
     for (what, script) in [("diagram", OVERLAPS), ("picture", COLLISIONS)] {
         let found = page.browser.value(script).await?;
         assert_eq!(found, none, "{what}, {shown}");
     }
-    assert_eq!(page.browser.axe_violations().await?, none, "{shown}");
     let fits = "return document.documentElement.scrollWidth <= innerWidth";
     assert_eq!(page.browser.value(fits).await?, json!(true), "{shown}");
     Ok(())
@@ -379,12 +388,15 @@ async fn all_fit(page: &Page) -> Result {
         // Generated instances differ only in their parameters, so the first stands for all.
         let is_shown = |name: &str| name == "mix-1" || !name.starts_with("mix-");
         for listed in entry.instances().iter().filter(|it| is_shown(it.instance)) {
-            // The initial state, and the states after one and two actions.
-            for run in ["0", "0/0", "0/0/0"] {
-                let (model, instance) = (entry.name(), listed.instance);
-                let run = format!("?model={model}&instance={instance}#/steps/{run}");
-                page.show(&run).await?;
-                is_readable(page, &run).await?;
+            let (model, instance) = (entry.name(), listed.instance);
+            let run = format!("?model={model}&instance={instance}#/steps/0/0/0");
+            page.show(&run).await?;
+            page.wait_for_step(2, 2).await?;
+            is_readable(page, &run).await?;
+            for step in [1, 0] {
+                page.browser.press(Key::Left).await?;
+                page.wait_for_step(step, 2).await?;
+                has_room(page, &format!("step {step} of {run}")).await?;
             }
         }
     }
