@@ -109,6 +109,7 @@ impl<'a> Layout<'a> {
         // A name is centred on its lane, so the outer lanes need room for half a name.
         let (left, right) = ((APPLICATION + FIRST).max(widest / 2), widest / 2);
         let width = i32::from(width).max(WIDTH_MIN.max(left + count * SIDE + right));
+        // The last lane is `count - 3/4` spacings from `left`.
         let apart_max = 4 * (width - left - right) / (4 * count - 3).max(1);
         let apart = apart_max.min((width - SIDE - left) / count.max(1));
         let lanes = (0..count).map(|lane| left + apart / 4 + lane * apart);
