@@ -26,7 +26,7 @@ use crate::combinations::is_generated;
 /// The models that have interchangeable processes.
 const SYMMETRIC: [&str; 3] = ["two-phase-commit", "paxos", "raft"];
 /// The instances outside the default run that are also compared.
-const ON_REQUEST: [&str; 10] = [
+const ON_REQUEST: [&str; 20] = [
     "no-crash",
     "no-crash-3",
     "cooperative-2",
@@ -37,6 +37,16 @@ const ON_REQUEST: [&str; 10] = [
     "snapshot-late",
     "snapshots-two",
     "catches-up-by-snapshot",
+    "bag",
+    "buffered-disk",
+    "fifo",
+    "lossy-bag",
+    "lossy-cooperative",
+    "two-transactions",
+    "heartbeats",
+    "snapshot-cut-short",
+    "snapshot-three",
+    "snapshots",
 ];
 
 fn flags(model: &dyn Entry, flags: &[&str]) -> ArgMatches {
