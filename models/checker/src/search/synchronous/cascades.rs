@@ -4,7 +4,8 @@
 //! deliveries. It then has an endless chain of messages that cause each other within those
 //! components. The test looks for such a cycle in each tuple, because the messages of all tuples
 //! together have false cycles. A message that no such cycle causes arrives only finitely often, so
-//! the test leaves it out and tries again, with smaller components.
+//! the test leaves it out and tries again, with smaller components. A process stays in only one of
+//! these, so the test considers each separately.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -54,11 +55,10 @@ fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize
     members.collect()
 }
 
-/// A message that may cause itself forever by these reactions.
-fn endless(mut reactions: Vec<&Reaction>) -> Option<usize> {
+/// A message that may cause itself forever, given the reactions of each process.
+fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     loop {
-        let causes = reactions
-            .iter()
+        let causes = (processes.iter().flatten())
             .flat_map(|it| it.sent.iter().map(|sent| [it.received, *sent]));
         let component = component_of(causes.clone());
         let cyclic = causes
@@ -72,14 +72,36 @@ fn endless(mut reactions: Vec<&Reaction>) -> Option<usize> {
                 open.extend(caused.get(&message).into_iter().flatten());
             }
         }
-        let count = reactions.len();
-        reactions.retain(|it| recurring.contains(&it.received));
-        let component = component_of(reactions.iter().map(|it| it.states));
-        reactions.retain(|it| component[&it.states[0]] == component[&it.states[1]]);
-        if reactions.len() == count {
-            return Some(first);
+        let mut has_shrunk = false;
+        for reactions in &mut processes {
+            let count = reactions.len();
+            reactions.retain(|it| recurring.contains(&it.received));
+            let component = component_of(reactions.iter().map(|it| it.states));
+            reactions.retain(|it| component[&it.states[0]] == component[&it.states[1]]);
+            has_shrunk |= reactions.len() < count;
+        }
+        if !has_shrunk {
+            let mut split = processes.iter().map(|it| by_component(it)).enumerate();
+            let Some((process, cases)) = split.find(|(_, cases)| cases.len() > 1) else {
+                return Some(first);
+            };
+            return cases.into_iter().find_map(|case| {
+                processes[process] = case;
+                endless(processes.clone())
+            });
         }
     }
+}
+
+/// Groups the reactions of one process by the component in which they start.
+fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
+    let component = component_of(reactions.iter().map(|it| it.states));
+    let mut groups = vec![Vec::new(); component.len()];
+    for &reaction in reactions {
+        groups[component[&reaction.states[0]]].push(reaction);
+    }
+    groups.retain(|group| !group.is_empty());
+    groups
 }
 
 impl Cascades {
@@ -122,7 +144,8 @@ impl Cascades {
         if self.passed.contains(&components) {
             return None;
         }
-        let found = endless(components.iter().flat_map(|it| &self.inner[*it]).collect());
+        let processes = components.iter().map(|it| self.inner[*it].iter().collect());
+        let found = endless(processes.collect());
         if found.is_none() {
             self.passed.insert(components);
         }
@@ -156,5 +179,65 @@ mod tests {
         };
         assert_eq!(with(&[ping]), None);
         assert_eq!(with(&[ping, reset]), Some(ping));
+    }
+
+    #[test]
+    fn the_answers_of_two_states_alternate_only_if_the_process_can_return_to_the_first() {
+        let (chunk, low, high, reset) = (0, 1, 2, 3);
+        let is_endless_with = |more: Reaction| {
+            let reactions = [
+                reaction([0, 0], chunk, &[low]),
+                reaction([0, 1], chunk, &[high]),
+                reaction([1, 1], chunk, &[high]),
+                reaction([1, 0], reset, &[]),
+                reaction([2, 3], high, &[chunk]),
+                reaction([3, 2], low, &[chunk]),
+                more,
+            ];
+            Cascades::new(4, &reactions).endless(&[0, 2]).is_some()
+        };
+        assert!(!is_endless_with(reaction([2, 2], low, &[])));
+        assert!(is_endless_with(reaction([2, 2], low, &[chunk])));
+        assert!(is_endless_with(reaction([3, 3], high, &[chunk])));
+        assert!(is_endless_with(reaction([2, 3], high, &[chunk, reset])));
+    }
+
+    /// Whether two processes with three states each can pass a single message around forever.
+    fn circulates(reactions: &[Reaction]) -> bool {
+        let node = |states: [usize; 2], message| (states[0] * 6 + states[1]) * 6 + message;
+        let mut edges = Vec::new();
+        for (it, other) in reactions.iter().cartesian_product(0..3) {
+            let [from, to] = (it.states).map(|own| {
+                if own < 3 {
+                    [own, 3 + other]
+                } else {
+                    [other, own]
+                }
+            });
+            edges.extend((it.sent.iter()).map(|sent| [node(from, it.received), node(to, *sent)]));
+        }
+        let component = component_of(edges.iter().copied());
+        edges
+            .iter()
+            .any(|[from, to]| component[from] == component[to])
+    }
+
+    #[test]
+    fn no_random_system_with_a_circulating_message_passes() {
+        let mut random = fastrand::Rng::with_seed(0);
+        let verdicts = (0..1000).map(|_| {
+            let reactions = [0, 3].repeat(6).into_iter().map(|own| {
+                let [from, to, received, sent] = [(); 4].map(|()| usize::from(random.u8(..3)));
+                reaction([own + from, own + to], own + received, &[3 - own + sent])
+            });
+            let reactions = reactions.collect_vec();
+            let mut cascades = Cascades::new(6, &reactions);
+            let mut tuples = (0..3).cartesian_product(3..6);
+            let passes = tuples.all(|(one, other)| cascades.endless(&[one, other]).is_none());
+            (circulates(&reactions), passes)
+        });
+        let counts = verdicts.counts();
+        assert_eq!(counts.get(&(true, true)), None);
+        assert!(counts[&(true, false)] > 50 && counts[&(false, true)] > 50);
     }
 }
