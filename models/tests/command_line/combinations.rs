@@ -38,7 +38,7 @@ fn the_deep_run_reports_cells_that_reach_the_limit_apart_and_passes() {
     assert_eq!(code(&output), 0, "{text}");
     for part in [
         "Matrix: ",
-        "Not exhaustive: the nearest 3,000 states of",
+        "Not exhaustive: up to 3,000 states of",
         "every other search",
     ] {
         assert!(text.contains(part), "{text}");
@@ -67,6 +67,15 @@ fn a_search_that_reaches_the_limit_on_states_is_undecided() {
         code(&run("check raft --instance election --stop-at-states 100")),
         3
     );
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn the_limit_on_states_also_stops_the_search_after_stabilisation() {
+    let check = "check multi-paxos --instance one-entry,liveness,deep --stop-at-states 50000";
+    let report = &json_lines(&run(&format!("{check} --format json")))[0];
+    assert_eq!(report["stopped"], "at the limit on states");
+    assert!(report["states"]["unique"].as_u64() < Some(50_000));
 }
 
 #[test]

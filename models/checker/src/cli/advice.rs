@@ -129,7 +129,11 @@ impl Undecided<'_> {
                 let fits = MemoryLimit::of_system(bytes).is_none();
                 fits.then(|| format!("--memory {}", bytes >> 20))?
             }
-            Stop::States => format!("--stop-at-states {}", self.report.states.unique * MORE),
+            Stop::States => {
+                let given = Some(arguments::states_max(self.matches)).filter(|it| *it < usize::MAX);
+                let states = self.report.states.unique.max(given.unwrap_or(0));
+                format!("--stop-at-states {}", states * MORE)
+            }
             _ => return None,
         };
         let search = arguments::search(self.matches).to_possible_value()?;

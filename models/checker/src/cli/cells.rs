@@ -1,14 +1,8 @@
 //! The cells of the matrices that `--deep` checks, each in a process of its own.
-//!
-//! A search never frees the distinct states of processes that it has met, so thousands of searches
-//! do not fit into one process.
 
 use std::ops::ControlFlow;
-use std::process::{Command, Stdio};
-use std::sync::atomic::Ordering;
 
-use serde::Deserialize;
-
+use super::child::{self, Finished};
 use super::interrupt;
 use super::layout::{count, counted, paragraph, print};
 use super::line::{CommandLine, Format};
@@ -17,10 +11,10 @@ use super::plan::Planned;
 use super::progress::{self, Watch};
 use super::{json, lanes, syntax};
 use crate::families::request::Report;
+use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome};
-use crate::search::memory_limit::MemoryLimit;
-use crate::search::{FingerprintBits, Settings};
+use crate::search::Settings;
 
 /// The default limit on the states of a cell, with which `--deep` takes a night.
 const STATES_MAX: usize = 3_000_000;
@@ -28,21 +22,9 @@ const STATES_MAX: usize = 3_000_000;
 /// At most this many cells that did not pass are printed.
 const PRINTED_MAX: usize = 20;
 
-/// The fields that the totals need, from a cell's JSON.
-#[derive(Deserialize)]
-struct Size {
-    exhausted: bool,
-    states: States,
-}
-
-#[derive(Deserialize)]
-struct States {
-    unique: usize,
-}
-
 enum Checked {
-    /// The line of JSON of a search in another process, which found no violation.
-    Passed(String, Size),
+    /// A search in another process, which found no violation.
+    Passed(Finished),
     /// The report of a search in this process.
     Here(Box<Report>),
 }
@@ -123,12 +105,11 @@ impl Cells {
         checked: Checked,
         format: Format,
     ) {
-        let (states, is_exhausted, outcome) = match &checked {
-            Checked::Passed(_, size) => (size.states.unique, size.exhausted, Outcome::AsExpected),
-            Checked::Here(report) => (report.states.unique, report.exhausted, report.outcome()),
+        let (states, stop, outcome) = match &checked {
+            Checked::Passed(child) => (child.states.unique, child.stop, Outcome::AsExpected),
+            Checked::Here(report) => (report.states.unique, report.stop, report.outcome()),
         };
-        let is_cut_short =
-            !is_exhausted && states > self.states_max && outcome != Outcome::NotAsExpected;
+        let is_cut_short = stop == Some(Stop::States) && outcome != Outcome::NotAsExpected;
         let outcome = if is_cut_short {
             Outcome::AsExpected
         } else {
@@ -141,7 +122,7 @@ impl Cells {
         };
         progress::log(&format!("{what}: {}{limit}", counted(states, "state")));
         match (checked, format) {
-            (Checked::Passed(json, _), Format::Json) => print(json.trim_end()),
+            (Checked::Passed(child), Format::Json) => print(child.json.trim_end()),
             (Checked::Here(report), Format::Json) => {
                 json::check(&cell.entry.presentation(), &report, None)
             }
@@ -185,7 +166,7 @@ impl Cells {
         }
         if self.cut_short > 0 {
             paragraph(&format!(
-                "Not exhaustive: the nearest {} of {}, no violation.",
+                "Not exhaustive: up to {} of {}, no violation.",
                 counted(self.states_max, "state"),
                 counted(self.cut_short, "larger cell"),
             ));
@@ -195,41 +176,15 @@ impl Cells {
 
 /// Runs this program on one cell. `None` unless the search passes, or reaches the limit on states.
 fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Option<Checked> {
-    let options = &settings.options;
-    if options
-        .interrupt
-        .is_some_and(|flag| flag.load(Ordering::Relaxed))
-    {
-        return None;
-    }
-    // The processes share a container's memory.
-    let memory_max = (options.memory_max).min(MemoryLimit::share(usize::MAX, options.threads));
-    let mut command = Command::new(std::env::current_exe().ok()?);
-    command
-        .args(["--format=json", "--threads=1"])
-        .arg(format!(
-            "--{}={}",
-            syntax::STATES_MAX_FLAG,
-            settings.states_max
-        ))
-        .arg(format!("--memory={}", (memory_max >> 20).max(1)))
-        .args(
-            options
-                .time_max
-                .map(|time| format!("--time={}", time.as_secs())),
-        )
-        .args((options.fingerprint_bits == FingerprintBits::Bits128).then_some("--fingerprint=128"))
-        .args((!settings.caches_properties).then_some("--no-property-cache"))
-        .args(["check", cell.entry.name(), "--instance", &cell.instance]);
-    let output = command
-        .stdin(Stdio::null())
-        .stderr(Stdio::null())
-        .output()
-        .ok()?;
-    let json = String::from_utf8(output.stdout).ok()?;
-    let size: Size = serde_json::from_str(&json).ok()?;
-    let is_cut_short = output.status.code() == Some(Outcome::NotExhausted.exit_code().into())
-        && !size.exhausted
-        && size.states.unique > settings.states_max;
-    (output.status.success() || is_cut_short).then_some(Checked::Passed(json, size))
+    let limit = format!("--{}={}", syntax::STATES_MAX_FLAG, settings.states_max);
+    let arguments = [
+        &limit,
+        "check",
+        cell.entry.name(),
+        "--instance",
+        &cell.instance,
+    ];
+    let child = child::run(&arguments, settings)?;
+    let is_cut_short = child.has(Outcome::NotExhausted) && child.stop == Some(Stop::States);
+    (child.has(Outcome::AsExpected) || is_cut_short).then_some(Checked::Passed(child))
 }

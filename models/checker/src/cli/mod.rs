@@ -18,6 +18,7 @@ use crate::reports::shown::Colours;
 mod advice;
 mod arguments;
 mod cells;
+mod child;
 mod completions;
 mod coverage;
 mod explore;

@@ -200,12 +200,14 @@ type NameAndTitle = (&'static str, &'static str);
 
 impl Planned<'_> {
     pub fn check(&self, engine: Engine, settings: Settings<'_>) -> Result<Report, UsageError> {
+        let is_exceeded = false.into();
         let settings = Settings {
+            exceeds_states_max: Some(&is_exceeded),
             properties: self.properties.as_deref(),
             ..settings
         };
         let mut report = (self.entry).report(&self.instance, &self.flags, engine, &settings)?;
-        report.note_states_max(settings.states_max);
+        report.note_states_max(&settings);
         Ok(report)
     }
 

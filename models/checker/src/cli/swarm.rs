@@ -1,14 +1,20 @@
 //! The short swarms that end the default run.
 
+use std::ops::ControlFlow;
+use std::time::Instant;
+
 use itertools::Itertools;
 
 use super::json::{self, Seeds};
 use super::layout::{count, paragraph, print};
 use super::line::CommandLine;
 use super::output::Printer;
+use super::{child, lanes, progress};
 use crate::families::entry::Entry;
 use crate::families::request::Report;
 use crate::families::swarm;
+use crate::properties::End;
+use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 use crate::search::{Settings, Walks};
@@ -18,8 +24,8 @@ const WALKS: Walks = Walks {
     steps: 2000,
 };
 
-/// The number of walks with `--deep`.
-const DEEP_COUNT: u64 = 10_000;
+/// `--deep` takes this many batches of [`WALKS`].
+const DEEP_BATCHES: usize = 100;
 
 /// The result of one model's swarm.
 pub struct ShortSwarm<'a> {
@@ -35,24 +41,98 @@ impl<'a> ShortSwarm<'a> {
         is_deep: bool,
         settings: &Settings<'_>,
     ) -> Result<Self, UsageError> {
-        let count = if is_deep { DEEP_COUNT } else { WALKS.count };
-        let (mut report, taken) = swarm::run(entry, Walks { count, ..WALKS }, settings)?;
-        let is_sum = taken == count && report.instance == swarm::NAME;
-        for verdict in report.properties.iter_mut().filter(|_| is_sum) {
+        let start = Instant::now();
+        let mut swarm = Self::batch(entry, 0, settings)?;
+        let is_sum = swarm.is_finished && swarm.report.instance == swarm::NAME;
+        for verdict in swarm.report.check.properties.iter_mut().filter(|_| is_sum) {
             if swarm::events(entry).contains(&verdict.name) {
                 verdict.holds.get_or_insert(false);
             }
         }
+        if is_deep && swarm.outcome() == Outcome::AsExpected {
+            swarm.add_batches(DEEP_BATCHES - 1, start, settings)?;
+        }
+        Ok(swarm)
+    }
+
+    /// Takes one batch of walks in this process. The walks with lower seeds must have passed.
+    fn batch(
+        entry: &'a dyn Entry,
+        first_seed: u64,
+        settings: &Settings<'_>,
+    ) -> Result<Self, UsageError> {
+        let settings = Settings {
+            first_seed,
+            ..settings.clone()
+        };
+        let (report, taken) = swarm::run(entry, WALKS, &settings)?;
         let seeds = Seeds {
             first_seed: 0,
-            last_seed: taken - 1,
+            last_seed: first_seed + taken - 1,
         };
         Ok(Self {
             entry,
             report: report.into(),
             seeds,
-            is_finished: taken == count,
+            is_finished: taken == WALKS.count,
         })
+    }
+
+    /// Continues after the first batch, with a child process for each further one.
+    fn add_batches(
+        &mut self,
+        batches: usize,
+        start: Instant,
+        settings: &Settings<'_>,
+    ) -> Result<(), UsageError> {
+        let (name, mut result) = (self.entry.name(), Ok(()));
+        let work = |index: usize| passes_in_child(name, (index as u64 + 1) * WALKS.count, settings);
+        lanes::in_order(batches, settings.options.threads, work, |passed| {
+            if (settings.options.time_max).is_some_and(|time| start.elapsed() >= time) {
+                self.report.note_stop(Stop::Search(End::Time));
+                self.is_finished = false;
+            } else {
+                result = self.add_batch(passed, settings);
+            }
+            match (&result, self.outcome()) {
+                (Ok(()), Outcome::AsExpected) => ControlFlow::Continue(()),
+                _ => ControlFlow::Break(()),
+            }
+        });
+        self.report.check.seconds = start.elapsed().as_secs_f64();
+        result
+    }
+
+    /// A batch that did not pass is repeated here, because its report needs the model.
+    fn add_batch(
+        &mut self,
+        passed: Option<child::States>,
+        settings: &Settings<'_>,
+    ) -> Result<(), UsageError> {
+        let (unique, generated, depth) = if let Some(states) = passed {
+            (states.unique, states.generated, states.depth)
+        } else {
+            let batch = Self::batch(self.entry, self.seeds.last_seed + 1, settings)?;
+            if batch.outcome() != Outcome::AsExpected {
+                *self = batch;
+                return Ok(());
+            }
+            let states = batch.report.states;
+            (states.unique, states.generated, states.depth)
+        };
+        let sum = &mut self.report.check.states;
+        sum.unique += unique;
+        sum.generated += generated;
+        sum.depth = sum.depth.max(depth);
+        self.seeds.last_seed += WALKS.count;
+        let walks = self.seeds.last_seed + 1;
+        self.report.note_stop(Stop::Search(End::Walks(walks)));
+        progress::log(&format!(
+            "swarm of {}: {} walks",
+            self.entry.name(),
+            count(walks as usize)
+        ));
+        Ok(())
     }
 
     /// Walks are never exhaustive, so taking all of them without a violation is a success.
@@ -89,6 +169,21 @@ impl<'a> ShortSwarm<'a> {
             ));
         }
     }
+}
+
+/// The states of a batch, if a child process takes all its walks without a violation.
+fn passes_in_child(model: &str, first_seed: u64, settings: &Settings<'_>) -> Option<child::States> {
+    let arguments = [
+        "simulate",
+        model,
+        "--swarm",
+        &format!("--seed={first_seed}"),
+        &format!("--seeds={}", WALKS.count),
+        &format!("--steps={}", WALKS.steps),
+    ];
+    let child = child::run(&arguments, settings)?;
+    let is_finished = child.stop == Some(Stop::Search(End::Walks(WALKS.count)));
+    (is_finished && child.has(Outcome::AsExpected)).then_some(child.states)
 }
 
 /// Prints the swarms' lines of the summary. Swarms with the same result share a line.
@@ -255,6 +350,29 @@ mod tests {
         assert_eq!(walks(&Counters::<6>), (Outcome::NotAsExpected, 0));
         let failed = outcome(&[&Counters::<6>], "").expect("valid flags");
         assert_eq!(failed, Outcome::NotAsExpected);
+    }
+
+    #[test]
+    fn batches_add_up_to_one_long_swarm_and_a_later_batch_reports_its_failing_seed() {
+        let mut settings = Settings::default();
+        let mut sum = ShortSwarm::run(&Counters::<5>, false, &settings).expect("valid flags");
+        sum.add_batches(2, Instant::now(), &settings)
+            .expect("valid flags");
+        let walks = Walks {
+            count: 300,
+            ..WALKS
+        };
+        let (whole, _) = swarm::run(&Counters::<5>, walks, &settings).expect("valid flags");
+        assert_eq!(sum.outcome(), Outcome::AsExpected);
+        assert_eq!(sum.report.states.generated, whole.states.generated);
+        assert_eq!(sum.report.stopped, whole.stopped);
+
+        sum.entry = &Counters::<4>;
+        sum.add_batch(None, &settings).expect("valid flags");
+        settings.first_seed = 300;
+        let (_, taken) = swarm::run(sum.entry, walks, &settings).expect("valid flags");
+        assert_eq!(sum.outcome(), Outcome::NotAsExpected);
+        assert_eq!(sum.seeds.last_seed, 299 + taken);
     }
 
     #[test]

@@ -140,8 +140,10 @@ impl Report {
     }
 
     /// Names the limit on states as the reason for stopping, which a search reports as memory.
-    pub(crate) fn note_states_max(&mut self, states_max: usize) {
-        if self.states.unique > states_max && self.stop == Some(Stop::Search(End::Memory)) {
+    pub(crate) fn note_states_max(&mut self, settings: &Settings<'_>) {
+        let is_exceeded = self.states.unique > settings.states_max
+            || (settings.exceeds_states_max).is_some_and(|flag| flag.load(Ordering::Relaxed));
+        if is_exceeded && self.stop == Some(Stop::Search(End::Memory)) {
             self.note_stop(Stop::States);
         }
     }

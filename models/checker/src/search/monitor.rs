@@ -49,9 +49,13 @@ impl<'a> Monitor<'a> {
             Some(End::Interrupted)
         } else if options.time_max.is_some_and(|time| self.elapsed() >= time) {
             Some(End::Time)
+        } else if states > self.settings.states_max {
+            if let Some(flag) = self.settings.exceeds_states_max {
+                flag.store(true, Ordering::Relaxed);
+            }
+            Some(End::Memory)
         } else {
-            let is_full = self.memory.is_exceeded(bytes) || states > self.settings.states_max;
-            is_full.then_some(End::Memory)
+            self.memory.is_exceeded(bytes).then_some(End::Memory)
         }
     }
 

@@ -1,7 +1,7 @@
 //! The extensible settings of a search.
 
 use std::fmt::{self, Debug};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use stateright::Model;
 
@@ -72,6 +72,9 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// A search with more states than this stops as it does at the memory limit.
     pub(crate) states_max: usize,
+    /// Set when a search exceeds `states_max`. Its report may count fewer states, because it omits
+    /// those after stabilisation.
+    pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
     /// States that are this many steps from the start are not expanded. The search then ends at a
     /// boundary, with states in its frontier.
     pub(crate) depth_max: usize,
@@ -105,7 +108,11 @@ impl Settings<'_> {
     #[must_use]
     pub fn with_states_max(self, states_max: usize) -> Self {
         let states_max = states_max.min(self.states_max);
-        Self { states_max, ..self }
+        Self {
+            states_max,
+            exceeds_states_max: None,
+            ..self
+        }
     }
 
     /// Makes the search stop if its depth keeps growing while its frontier does not.
@@ -166,6 +173,7 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             search: Search::default(),
             explains_search: false,
             states_max: usize::MAX,
+            exceeds_states_max: None,
             depth_max: usize::MAX,
             stops_when_decided: false,
             stops_at_growth: false,

@@ -318,7 +318,7 @@ impl<M: Checkable> Runner for Imported<M> {
             worst_runs.extend(runs.map(|(name, run)| (name, describe(&self.model, run))));
             (found, walks)
         });
-        whole.note_states_max(settings.states_max);
+        whole.note_states_max(settings);
         ending
             .stopped
             .into_iter()

@@ -8,6 +8,7 @@
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so nothing depends on the number of threads.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use quorate_checker::stepper::Monitor;
@@ -59,6 +60,10 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
+/// This many transient states count as one towards the limit on states. They are not kept, but
+/// their number determines the time that some searches take.
+const TRANSIENT_PER_STATE: usize = 50;
+
 /// What the expansion of some states has produced.
 #[derive(Default)]
 struct Expansion {
@@ -76,6 +81,8 @@ struct Search<'a> {
     catalogue: Catalogue<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
+    /// The number of visits to states after stabilisation that have messages in flight.
+    transient: AtomicUsize,
     result: Subsumed<'a>,
 }
 
@@ -100,6 +107,7 @@ pub fn search<'a>(
     let liveness = Liveness::new(subject, count, threads.len(), mode != Mode::Merging)?;
     let mut search = Search {
         monitor: Monitor::start(settings),
+        transient: AtomicUsize::new(0),
         outlines: outlines(subject).collect(),
         mode,
         settings,
@@ -200,13 +208,15 @@ impl Search<'_> {
             return Ok(None);
         };
         let monitor = Mutex::new(&mut self.monitor);
-        let limit = |states: usize| {
+        let all_transient = &self.transient;
+        let limit = |states: usize, transient: usize| {
+            let transient = transient + all_transient.fetch_add(transient, Ordering::Relaxed);
             let mut monitor = monitor.lock().unwrap_or_else(PoisonError::into_inner);
             monitor.report(&mut Progress {
                 unique: progress.unique + states,
                 ..*progress
             });
-            monitor.limit(states, 0)
+            monitor.limit(states.max(transient / TRANSIENT_PER_STATE), 0)
         };
         let is_enough = |(index, is_witness): (usize, bool)| {
             self.mode == Mode::Exact

@@ -34,8 +34,9 @@ pub enum Trouble {
     Limit(quorate_checker::End),
 }
 
-/// The limit that stops the search, if one is reached.
-pub type Limit<'a> = &'a dyn Fn() -> Option<quorate_checker::End>;
+/// The limit that stops the search, if one is reached. The argument is the number of states
+/// visited since the last call.
+pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
@@ -88,6 +89,8 @@ pub struct Deliveries<'a> {
     way: Vec<(Key, Action)>,
     /// Buffers that are not in use.
     spare: Vec<Vec<Action>>,
+    /// The next argument of the [`Limit`].
+    uncounted: usize,
 }
 
 impl<'a> Deliveries<'a> {
@@ -109,6 +112,7 @@ impl<'a> Deliveries<'a> {
             parts: Cache::default(),
             way: Vec::new(),
             spare: Vec::new(),
+            uncounted: 0,
         }
     }
 
@@ -291,10 +295,11 @@ impl<'a> Deliveries<'a> {
             return Ok(*ends);
         }
         if (self.ends.len() + 1).is_multiple_of(CHECK_EVERY)
-            && let Some(end) = context.1()
+            && let Some(end) = context.1(std::mem::take(&mut self.uncounted))
         {
             return Err(Halt::Trouble(Trouble::Limit(end)));
         }
+        self.uncounted += 1;
         self.check(state, action.process());
         let repeats = self.way.iter().position(|(known, _)| *known == key);
         self.way.push((key, action));

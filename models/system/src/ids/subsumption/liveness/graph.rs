@@ -101,12 +101,13 @@ impl Graph {
         })
     }
 
-    /// Adds all that the new nodes lead to. `limit` is asked with the number of states.
+    /// Adds all that the new nodes lead to. `limit` receives the number of quiescent states, and
+    /// the number of transient states that it has not yet been told about.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,
         runners: &mut [Runner<'_>],
-        limit: &(dyn Fn(usize) -> Option<End> + Sync),
+        limit: &(dyn Fn(usize, usize) -> Option<End> + Sync),
     ) -> Result<Option<Unfinished>, Declined> {
         while let Some(&newest) = self.unexpanded.last() {
             let size = match self.vertices[newest as usize].depth {
@@ -114,7 +115,7 @@ impl Graph {
                 TIMEOUTS_MAX.. => return Ok(Some(Unfinished::Grows(newest))),
                 _ => 4,
             };
-            if let Some(end) = limit(self.states()) {
+            if let Some(end) = limit(self.states(), 0) {
                 return Ok(Some(Unfinished::Limit(end)));
             }
             let batch = (self.unexpanded).split_off(self.unexpanded.len().saturating_sub(size));
@@ -125,7 +126,7 @@ impl Graph {
                 places
                     .map(|place| {
                         (
-                            runner.leaps(place, &|| limit(self.states())),
+                            runner.leaps(place, &|visits| limit(self.states(), visits)),
                             runner.take_violated(),
                         )
                     })

@@ -163,7 +163,7 @@ impl<'a> Liveness<'a> {
         &mut self,
         kept: &Antichains,
         witnesses: &[Option<Number>],
-        limit: &(dyn Fn(usize) -> Option<End> + Sync),
+        limit: &(dyn Fn(usize, usize) -> Option<End> + Sync),
         is_enough: &dyn Fn((usize, bool)) -> bool,
     ) -> Result<Option<End>, Declined> {
         while self.next < kept.next_number() && self.findings.iter().any(Option::is_none) {

@@ -1,0 +1,83 @@
+//! Runs a search in a child process.
+//!
+//! A search never frees the distinct states of processes that it has met, so thousands of searches
+//! do not fit into one process.
+
+use std::process::{Command, Stdio};
+use std::sync::atomic::Ordering;
+
+use serde::Deserialize;
+
+use crate::reports::ending::Stop;
+use crate::reports::report::Outcome;
+use crate::search::memory_limit::MemoryLimit;
+use crate::search::{FingerprintBits, Settings};
+
+/// The result of a child process.
+pub struct Finished {
+    pub json: String,
+    pub states: States,
+    pub stop: Option<Stop>,
+    status: i32,
+}
+
+#[derive(Deserialize)]
+pub struct States {
+    pub unique: usize,
+    pub generated: usize,
+    pub depth: usize,
+}
+
+#[derive(Deserialize)]
+struct Fields {
+    states: States,
+    stopped: Option<String>,
+}
+
+impl Finished {
+    pub fn has(&self, outcome: Outcome) -> bool {
+        self.status == i32::from(outcome.exit_code())
+    }
+}
+
+/// Runs this program on one thread. Returns `None` unless it prints exactly one report.
+pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
+    let options = &settings.options;
+    if options
+        .interrupt
+        .is_some_and(|flag| flag.load(Ordering::Relaxed))
+    {
+        return None;
+    }
+    // The processes share a container's memory.
+    let memory_max = (options.memory_max).min(MemoryLimit::share(usize::MAX, options.threads));
+    let mut command = Command::new(std::env::current_exe().ok()?);
+    command
+        .args(["--format=json", "--threads=1"])
+        .arg(format!("--memory={}", (memory_max >> 20).max(1)))
+        .args(
+            options
+                .time_max
+                .map(|time| format!("--time={}", time.as_secs())),
+        )
+        .args((options.fingerprint_bits == FingerprintBits::Bits128).then_some("--fingerprint=128"))
+        .args((!settings.caches_properties).then_some("--no-property-cache"))
+        .args(arguments);
+    let output = command
+        .stdin(Stdio::null())
+        .stderr(Stdio::null())
+        .output()
+        .ok()?;
+    let json = String::from_utf8(output.stdout).ok()?;
+    let Fields { states, stopped } = serde_json::from_str(&json).ok()?;
+    let stop = match stopped {
+        Some(text) => Some(Stop::of_released(&text)?),
+        None => None,
+    };
+    Some(Finished {
+        json,
+        states,
+        stop,
+        status: output.status.code()?,
+    })
+}
