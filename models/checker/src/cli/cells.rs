@@ -13,7 +13,7 @@ use super::{json, lanes, syntax};
 use crate::families::request::Report;
 use crate::reports::ending::Stop;
 use crate::reports::listed::UsageError;
-use crate::reports::report::{Engine, Outcome};
+use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
 /// The default limit on the states of a cell, with which `--deep` takes a night.
@@ -105,11 +105,20 @@ impl Cells {
         checked: Checked,
         format: Format,
     ) {
-        let (states, stop, outcome) = match &checked {
-            Checked::Passed(child) => (child.states.unique, child.stop, Outcome::AsExpected),
-            Checked::Here(report) => (report.states.unique, report.stop, report.outcome()),
+        let (states, is_at_limit, outcome) = match &checked {
+            Checked::Passed(child) => (
+                child.states.unique,
+                child.stop == Some(Stop::States),
+                Outcome::AsExpected,
+            ),
+            Checked::Here(report) => {
+                let is_at_limit = report.stop == Some(Stop::States)
+                    && !(report.properties.iter())
+                        .any(|it| is_refused(it.kind, it.holds, &it.reason));
+                (report.states.unique, is_at_limit, report.outcome())
+            }
         };
-        let is_cut_short = stop == Some(Stop::States) && outcome != Outcome::NotAsExpected;
+        let is_cut_short = is_at_limit && outcome != Outcome::NotAsExpected;
         let outcome = if is_cut_short {
             Outcome::AsExpected
         } else {
@@ -174,6 +183,11 @@ impl Cells {
     }
 }
 
+/// Whether a liveness property is undecided for a reason other than a limit of the search.
+fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
+    is_liveness(kind) && holds.is_none() && !reason.is_empty()
+}
+
 /// Runs this program on one cell. `None` unless the search passes, or reaches the limit on states.
 fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Option<Checked> {
     let limit = format!("--{}={}", syntax::STATES_MAX_FLAG, settings.states_max);
@@ -185,6 +199,8 @@ fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Opt
         &cell.instance,
     ];
     let child = child::run(&arguments, settings)?;
-    let is_cut_short = child.has(Outcome::NotExhausted) && child.stop == Some(Stop::States);
+    let is_cut_short = child.has(Outcome::NotExhausted)
+        && child.stop == Some(Stop::States)
+        && !(child.properties.iter()).any(|it| is_refused(&it.kind, it.holds, &it.reason));
     (child.has(Outcome::AsExpected) || is_cut_short).then_some(Checked::Passed(child))
 }

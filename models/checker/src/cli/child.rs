@@ -18,6 +18,7 @@ pub struct Finished {
     pub json: String,
     pub states: States,
     pub stop: Option<Stop>,
+    pub properties: Vec<Verdict>,
     status: i32,
 }
 
@@ -32,6 +33,15 @@ pub struct States {
 struct Fields {
     states: States,
     stopped: Option<String>,
+    properties: Vec<Verdict>,
+}
+
+#[derive(Deserialize)]
+pub struct Verdict {
+    pub kind: String,
+    pub holds: Option<bool>,
+    #[serde(default)]
+    pub reason: Vec<String>,
 }
 
 impl Finished {
@@ -69,7 +79,11 @@ pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
         .output()
         .ok()?;
     let json = String::from_utf8(output.stdout).ok()?;
-    let Fields { states, stopped } = serde_json::from_str(&json).ok()?;
+    let Fields {
+        states,
+        stopped,
+        properties,
+    } = serde_json::from_str(&json).ok()?;
     let stop = match stopped {
         Some(text) => Some(Stop::of_released(&text)?),
         None => None,
@@ -78,6 +92,7 @@ pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
         json,
         states,
         stop,
+        properties,
         status: output.status.code()?,
     })
 }

@@ -70,11 +70,12 @@ impl<'a> ShortSwarm<'a> {
             first_seed: 0,
             last_seed: first_seed + taken - 1,
         };
+        let is_finished = report.stopped == End::Walks(WALKS.count).stopped();
         Ok(Self {
             entry,
             report: report.into(),
             seeds,
-            is_finished: taken == WALKS.count,
+            is_finished,
         })
     }
 
@@ -88,11 +89,11 @@ impl<'a> ShortSwarm<'a> {
         let (name, mut result) = (self.entry.name(), Ok(()));
         let work = |index: usize| passes_in_child(name, (index as u64 + 1) * WALKS.count, settings);
         lanes::in_order(batches, settings.options.threads, work, |passed| {
-            if (settings.options.time_max).is_some_and(|time| start.elapsed() >= time) {
+            result = self.add_batch(passed, settings);
+            let is_late = (settings.options.time_max).is_some_and(|time| start.elapsed() >= time);
+            if is_late && self.outcome() == Outcome::AsExpected {
                 self.report.note_stop(Stop::Search(End::Time));
                 self.is_finished = false;
-            } else {
-                result = self.add_batch(passed, settings);
             }
             match (&result, self.outcome()) {
                 (Ok(()), Outcome::AsExpected) => ControlFlow::Continue(()),

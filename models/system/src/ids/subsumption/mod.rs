@@ -6,7 +6,8 @@
 //! `docs/evidence/reductions.md` has the conditions and the rest of the argument.
 //!
 //! States are expanded in batches. The threads only read the kept states, and their results are
-//! inserted in the order of the batch, so nothing depends on the number of threads.
+//! inserted in the order of the batch, so the results do not depend on the number of threads. Only
+//! the count of transient states does, and with it the point at which a limit stops the search.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -147,10 +148,18 @@ pub fn search<'a>(
         progress,
         ..
     } = &mut search.result;
-    if let Some(liveness) = liveness.as_mut().filter(|_| *end == End::Exhausted) {
-        liveness.conclude(kept, endless)?;
+    if let Some(liveness) = liveness {
+        match (*end, endless) {
+            (End::Exhausted, endless) => liveness.conclude(kept, endless)?,
+            (End::Memory, Some(why)) => liveness.refuse_open(&why),
+            _ => {}
+        }
     }
     search.monitor.report(progress);
+    // An exact search follows this end, so that the limit does not hide a possible violation.
+    if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
+        search.result.end = End::Found;
+    }
     Ok(search.result)
 }
 
@@ -223,6 +232,12 @@ impl Search<'_> {
                 && ends_search(self.settings, &self.outlines[index], is_witness)
         };
         liveness.advance(kept, witnesses, &limit, &is_enough)
+    }
+
+    fn suspects_violation(&self) -> bool {
+        let mut witnesses = self.result.witnesses.iter().zip(&self.outlines);
+        witnesses.any(|(witness, outline)| witness.is_some() && !outline.expects_witness())
+            || (self.result.liveness.iter()).any(|it| it.found().next().is_some())
     }
 
     fn has_found_enough(&self) -> bool {

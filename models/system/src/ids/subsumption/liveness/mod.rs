@@ -330,6 +330,13 @@ impl<'a> Liveness<'a> {
         Ok(())
     }
 
+    /// Gives this reason for each property that has no finding.
+    pub fn refuse_open(&mut self, why: &str) {
+        for finding in &mut self.findings {
+            finding.get_or_insert_with(|| Finding::Refused(why.to_owned(), None));
+        }
+    }
+
     /// Why the messages in flight at stabilisation may never be used up. The fewer steps the tables
     /// have besides those of the kept states, the more precise this is.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
