@@ -79,6 +79,15 @@ fn the_limit_on_states_also_stops_the_search_after_stabilisation() {
 }
 
 #[test]
+fn a_merged_search_reports_a_violation_that_precedes_the_limit_on_states() {
+    let flags = "--read-quorum 1 --search merging --property linearizable --stop-at-states 9000";
+    let output = run(&format!("check quorum-registers {flags} --format json"));
+    let verdict = &json_lines(&output)[0]["properties"][0];
+    assert_eq!(verdict["title"], "Linearizability");
+    assert_eq!(verdict["holds"], false);
+}
+
+#[test]
 fn wrong_combinations_and_misplaced_flags_are_refused_with_the_cause() {
     for (words, cause) in [
         ("check raft --instance pre-vote,leases", "'leases'"),
