@@ -10,14 +10,15 @@ use quorate::replicated_log::{Proposal, Register, Request, Timer};
 use quorate_actors::adapter::{Message, MessageOf, Node};
 use quorate_actors::mutants::Code;
 use quorate_actors::{multi_paxos, raft};
-use quorate_test_support::PATIENCE;
+use quorate_test_support::{PATIENCE, free_udp_ports};
 use stateright::actor::{Actor, Command, Id, Out};
 
 use crate::{SCRATCH, run, start};
 
 /// Starts a model, and repeats the requests that it prints until a response has `wanted` in it.
 fn respond(model: &str, (processes, requests): (usize, usize), wanted: &[&str]) {
-    let mut cluster = start(&format!("spawn {model} --port 0 --no-client"));
+    let port = free_udp_ports(processes as u16);
+    let mut cluster = start(&format!("spawn {model} --port {port} --no-client"));
     let lines: Vec<String> = (0..processes + requests).map(|_| cluster.line()).collect();
     let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
     socket
@@ -69,7 +70,7 @@ fn multi_paxos_chooses_a_command_whichever_server_leads() {
 
 #[test]
 fn the_command_is_also_a_client() {
-    let mut cluster = start("spawn paxos --port 0");
+    let mut cluster = start(&format!("spawn paxos --port {}", free_udp_ports(6)));
     let mut lines = std::iter::repeat_with(|| cluster.line()).take(100);
     assert!(lines.any(|line| line.contains("→ client: {\"Chosen\"")));
 }

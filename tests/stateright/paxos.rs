@@ -6,7 +6,9 @@ use std::net::{TcpStream, UdpSocket};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use quorate_test_support::{PATIENCE, Running, command_of, eventually, free_address, http};
+use quorate_test_support::{
+    PATIENCE, Running, command_of, eventually, free_address, free_udp_ports, http,
+};
 
 use crate::assert_contains;
 use crate::program::run;
@@ -72,7 +74,8 @@ fn explore_serves_staterights_explorer() {
 fn a_spawned_cluster_keeps_its_value_across_a_kill_and_never_rewrites_a_file_in_place() {
     let directory = tempfile::tempdir().unwrap();
     let clients = [udp_socket(), udp_socket()];
-    let addresses = [(); 6].map(|()| udp_socket()).each_ref().map(address_of);
+    let first = free_udp_ports(6);
+    let addresses = [0, 1, 2, 3, 4, 5].map(|at| format!("127.0.0.1:{}", first + at));
     let run_once = |proposer: usize, value| {
         let mut command = Command::new(PAXOS);
         command

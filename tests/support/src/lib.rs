@@ -13,7 +13,7 @@ pub use cluster::{Cluster, cluster_file, mesh};
 pub use commands::{
     command_of, fails, in_shell, json_rows, output_with_input, status_and_text, succeeds, words,
 };
-pub use ports::{free_address, free_addresses, free_ports};
+pub use ports::{free_address, free_addresses, free_ports, free_udp_ports};
 pub use process::{Process, Running};
 pub use program::{current_program, quorate, serve, serve_with};
 pub use waiting::{PATIENCE, eventually};

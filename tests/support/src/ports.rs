@@ -50,6 +50,11 @@ pub fn free_ports(count: u16) -> u16 {
     HELD.with_borrow_mut(|held| held.push_mut(Reservation::new()).first)
 }
 
+/// Like [`free_ports`], for up to nine UDP ports. It skips the port that locks the reservation.
+pub fn free_udp_ports(count: u16) -> u16 {
+    free_ports(count + 1) + 1
+}
+
 /// The addresses of [`free_ports`].
 pub fn free_addresses(count: u16) -> Vec<String> {
     let first = free_ports(count);

@@ -105,8 +105,10 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
             ));
         }
     } else {
+        // `run` briefly releases the processes' ports, so the client takes its own port first.
+        let socket = loopback_socket();
         std::thread::spawn(move || {
-            let Err(error) = client(&processes, requests);
+            let Err(error) = socket.and_then(|socket| client(&socket, &processes, requests));
             eprintln!("the client has stopped: {error}");
         });
     }
@@ -115,10 +117,11 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
 
 /// Repeats each request until its receiver has responded, and prints all responses.
 fn client(
+    socket: &UdpSocket,
     processes: &[(String, SocketAddrV4)],
     mut requests: Vec<(usize, String)>,
 ) -> io::Result<std::convert::Infallible> {
-    let (socket, mut response) = (loopback_socket()?, vec![0; usize::from(u16::MAX)]);
+    let mut response = vec![0; usize::from(u16::MAX)];
     socket.set_read_timeout(Some(PAUSE))?;
     loop {
         match socket.recv_from(&mut response) {
