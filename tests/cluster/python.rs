@@ -28,6 +28,7 @@ pub async fn is_served() -> Result<(), String> {
         ("20210d0", true),
         ("d242f2b", true),
         ("eb2cc6d9", true),
+        ("ce0721a3", true),
     ] {
         let directory = tempfile::tempdir().map_err(|error| error.to_string())?;
         let archive = format!("{fixtures}/{release}.tar.gz");
