@@ -29,6 +29,12 @@ use crate::{ledger, multi_paxos, paxos, raft, registers, three_phase_commit, two
 /// minus 20% for headers and other traffic.
 pub const RATE_MIN: u32 = 200_000;
 
+/// The longest round trip that the default timeouts support.
+pub const ROUND_TRIP_MAX: Duration = Duration::from_millis(200);
+
+/// The longest time for a round trip and a sync together that the default timeouts support.
+pub const LATENCY_MAX: Duration = Duration::from_millis(500);
+
 /// The largest factor by which a node may stretch a resend timeout under load. Other timeouts are
 /// never stretched.
 pub const STRETCH_MAX: u32 = 10;
@@ -63,6 +69,9 @@ pub struct LogTimeouts {
     /// An extra delay that is added to a new node's election timeout. If the cluster already
     /// exists, the delay gives the members time to reject the new node before that node campaigns.
     pub probation: Duration,
+    /// The most times that Raft's election timeout [doubles](LogTimeouts::raft_doublings). The
+    /// default is 0.
+    pub raft_doublings_max: u8,
 }
 
 impl Default for LogTimeouts {
@@ -71,11 +80,27 @@ impl Default for LogTimeouts {
             heartbeat: Duration::from_millis(50),
             election: Duration::from_millis(300),
             probation: Duration::ZERO,
+            raft_doublings_max: 0,
         }
     }
 }
 
 impl LogTimeouts {
+    /// Enables the back-off of Quorate's nodes. An election takes two syncs and a round trip, so
+    /// [`LATENCY_MAX`] needs four times the default timeout. More would slow down recovery.
+    #[must_use]
+    pub fn deployed(mut self) -> Self {
+        self.raft_doublings_max = 2;
+        self
+    }
+
+    /// Raft's back-off: the election timeout of a server without a leader doubles for each failed
+    /// election. `terms` is the number of terms since the server's last entry. Every leader appends
+    /// an entry, so all of these terms but the current one count as failed.
+    pub fn raft_doublings(&self, terms: u64) -> u32 {
+        terms.saturating_sub(1).min(self.raft_doublings_max.into()) as u32
+    }
+
     /// Twice the minimum election timeout, expressed in heartbeat intervals and rounded up.
     ///
     /// A leader steps down if no quorum responds for this long. The factor of two allows for late
@@ -104,7 +129,18 @@ impl LogTimeouts {
 
 impl<M: StateMachine> Timeouts<raft::State<M>, replicated_log::Timer> for LogTimeouts {
     fn range(&self, state: &raft::State<M>, timer: &replicated_log::Timer) -> Durations {
-        self.of_server(matches!(state.role, raft::Role::Leader(_)), timer)
+        match state.role {
+            raft::Role::Leader(_) => self.of_server(true, timer),
+            raft::Role::Follower(raft::Follower { leader: Some(_) }) => {
+                self.of_server(false, timer)
+            }
+            _ => {
+                let terms = state.term.saturating_sub(state.log.last().term);
+                let factor = 2_u32.saturating_pow(self.raft_doublings(terms));
+                let election = self.election.saturating_mul(factor);
+                Self { election, ..*self }.of_server(false, timer)
+            }
+        }
     }
 }
 

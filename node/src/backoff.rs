@@ -79,6 +79,13 @@ pub(crate) struct Wait {
     pub(crate) deadline: Instant,
 }
 
+impl Wait {
+    /// The end of the attempt if it gets more time, within the deadline.
+    pub(crate) fn extended(self, more: Duration) -> Instant {
+        self.until + more.min(self.deadline.saturating_duration_since(self.until))
+    }
+}
+
 impl From<Instant> for Wait {
     fn from(deadline: Instant) -> Self {
         let until = deadline;

@@ -35,6 +35,11 @@ pub(crate) static RESERVED_KEY: [u8; 1026] = [u8::MAX; 1026];
 /// reject an addition anywhere else in the hello.
 pub(crate) const HAS_ROSTERS: ProcessId = ProcessId(u16::MAX);
 
+/// Reserved node ids that report a delayed disk, in the same way as [`HAS_ROSTERS`]. The value is
+/// the duration of a sync, or of the shrink so far, as a decimal number of milliseconds.
+pub(crate) const SLOW_DISK: ProcessId = ProcessId(u16::MAX - 1);
+pub(crate) const SHRINKING: ProcessId = ProcessId(u16::MAX - 2);
+
 /// A reserved request number that marks a response as "access denied". The real request number and
 /// the reason follow the marker.
 ///

@@ -278,7 +278,7 @@ vars == <<up, knowledge, diskVariables, links, history, time, faults>>
 (* and its answer, at a time.  Else it sends ahead, and knows what is in   *)
 (* flight.  Of itself it knows up to where its log is durable (matchIndex, *)
 (* thesis 10.2.1), and where its own entries begin (nextIndex).  If it     *)
-(* checks for a quorum, it knows who has answered since the last heartbeat *)
+(* checks for a quorum, it knows who has answered since it last found one  *)
 (* (heard), and how many heartbeats in a row no quorum has (unanswered).   *)
 (* If it hands over it knows to whom (to), unless anybody may who has the  *)
 (* whole log, and how many heartbeats that has taken.                      *)
@@ -911,7 +911,7 @@ Heartbeat(i) ==
       /\ role' = [role EXCEPT ![i] =
            CASE CheckQuorum = 0 -> [role[i] EXCEPT !.transfer = transfer]
              [] stepsDown -> Follower(Nobody)
-             [] OTHER -> [role[i] EXCEPT !.heard = {},
+             [] OTHER -> [role[i] EXCEPT !.heard = IF isHeard THEN {} ELSE @,
                                          !.unanswered = unanswered,
                                          !.transfer = transfer]]
       /\ Act(i, <<>>, IF stepsDown THEN <<>>

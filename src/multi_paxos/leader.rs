@@ -214,9 +214,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             return self.become_follower(None);
         };
         if let Some(max) = self.protocol.check_quorum {
-            leader.heard.insert(self.me);
-            let heard = core::mem::take(&mut leader.heard);
-            leader.unanswered = match self.protocol.is_quorum(Phase::Two, heard) {
+            let mut heard = leader.heard;
+            heard.insert(self.me);
+            let is_heard = self.protocol.is_quorum(Phase::Two, heard);
+            if self.protocol.rules.forgets_responses(is_heard) {
+                leader.heard = ProcessSet::default();
+            }
+            leader.unanswered = match is_heard {
                 true => 0,
                 false => leader.unanswered.saturating_add(1).min(max.get()),
             };

@@ -59,6 +59,7 @@ use crate::protocol::{
 use crate::replicated_log::{
     self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
 };
+use crate::timing::LogTimeouts;
 
 mod acceptor;
 mod candidate;
@@ -95,6 +96,7 @@ pub struct MultiPaxos<M, R: Rules = Published> {
     limits: Limits,
     has_pre_vote: bool,
     has_back_off: bool,
+    has_snapshot_spans: bool,
     check_quorum: Option<NonZeroU16>,
     transfer: Option<NonZeroU16>,
     rules: R,
@@ -114,6 +116,7 @@ impl<M: StateMachine> MultiPaxos<M> {
             limits,
             has_pre_vote: false,
             has_back_off: false,
+            has_snapshot_spans: false,
             check_quorum: None,
             transfer: None,
             rules: Published,
@@ -161,6 +164,24 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
         self
     }
 
+    /// Lets a [`Span`] cover [compacted slots](Rules::vouches_for). A server that has the values of
+    /// a peer's snapshot, but does not know that they are chosen, then does not download them.
+    #[must_use]
+    pub fn with_snapshot_spans(mut self) -> Self {
+        self.has_snapshot_spans = true;
+        self
+    }
+
+    /// Enables the options of Quorate's nodes.
+    #[must_use]
+    pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
+        self.with_pre_vote()
+            .with_back_off()
+            .with_check_quorum(timeouts.heartbeats())
+            .with_transfer(timeouts.heartbeats())
+            .with_snapshot_spans()
+    }
+
     /// Replaces the rules, and keeps all other settings.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> MultiPaxos<M, Other> {
         MultiPaxos {
@@ -168,6 +189,7 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
             limits: self.limits,
             has_pre_vote: self.has_pre_vote,
             has_back_off: self.has_back_off,
+            has_snapshot_spans: self.has_snapshot_spans,
             check_quorum: self.check_quorum,
             transfer: self.transfer,
             rules,

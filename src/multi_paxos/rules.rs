@@ -63,6 +63,24 @@ pub trait Rules: Send + Sync {
         own == other
     }
 
+    /// Whether a snapshot shows that the votes of `ballot` have the chosen values, in all slots that
+    /// it covers. `last` is the ballot of the snapshot's last vote.
+    ///
+    /// A vote is committed only if its slot and all earlier ones were chosen in its ballot or a
+    /// lower one. That ballot has therefore proposed only the chosen values there (§2.2, P2b).
+    fn vouches_for(&self, last: Ballot, ballot: Ballot) -> bool {
+        last == ballot
+    }
+
+    /// Whether a server forces its own snapshot to disk. An acceptor that lost a snapshot in a crash
+    /// could take another of the same slots, and a candidate could mix the chunks of both.
+    ///
+    /// A ballot that has a leader has no candidate, and the next promise is forced anyway. A lazy
+    /// write then keeps a slow disk from holding back heartbeats and their responses.
+    fn forces_snapshot(&self, knows_leader: bool) -> bool {
+        !knows_leader
+    }
+
     /// A new leader records an adopted value under the new ballot, not the value's old ballot. The
     /// leader counts itself towards the new ballot's quorum, so it must vote in that ballot (§2.2,
     /// phase 2b).
@@ -145,6 +163,13 @@ pub trait Rules: Send + Sync {
     /// A leader aborts a transfer after `max` heartbeats (thesis §3.10).
     fn gives_up_transfer(&self, heartbeats: u16, max: u16) -> bool {
         heartbeats >= max
+    }
+
+    /// Whether a heartbeat begins a new CheckQuorum period, in which earlier responses do not count
+    /// (thesis §6.2). A period ends only once a quorum has responded, because followers with slow
+    /// disks seldom respond within the same heartbeat interval.
+    fn forgets_responses(&self, is_quorum: bool) -> bool {
+        is_quorum
     }
 
     /// Whether a leader stays in office. It steps down after `max` consecutive heartbeats without

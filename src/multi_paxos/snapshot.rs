@@ -46,16 +46,12 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             _ => last.index,
         };
         self.state.log.compact(last.index, begin);
-        self.persist_snapshot(snapshot);
-        self.output(Output::Compacted { last });
-    }
-
-    /// Forces the snapshot to disk before any chunk is sent, so that a receiver cannot mix chunks
-    /// of two snapshots. With a lazy write, the sender could lose the snapshot in a crash, and then
-    /// resume the transfer from a new snapshot of the same slots.
-    fn persist_snapshot(&mut self, snapshot: Arc<Snapshot<M>>) {
         self.state.snapshot = Some(Arc::clone(&snapshot));
-        self.persist(Record::Snapshot(snapshot));
+        match (self.protocol.rules).forces_snapshot(self.state.leader(self.me).is_some()) {
+            true => self.persist(Record::Snapshot(snapshot)),
+            false => self.append(Record::Snapshot(snapshot)),
+        }
+        self.output(Output::Compacted { last });
     }
 
     /// Answers Prepare with a snapshot chunk. If `chunk` is out of range, the candidate was
@@ -158,7 +154,9 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if let Role::Candidate(candidate) = &mut state.role {
             candidate.adopted.compact(last.index, last.index);
         }
-        self.persist_snapshot(Arc::new(Snapshot { last, chunks }));
+        let snapshot = Arc::new(Snapshot { last, chunks });
+        state.snapshot = Some(Arc::clone(&snapshot));
+        self.persist(Record::Snapshot(snapshot));
         self.output(Output::Committed {
             by: self.state.promised,
             term: last.term,

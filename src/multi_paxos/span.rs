@@ -7,6 +7,8 @@
 //! * A candidate sends the span of its votes. An acceptor omits matching votes from its promise.
 //! * Votes that a quorum shares are chosen (§2.3), so the new leader does not propose them again.
 //! * The leader sends the span of its latest chosen votes. A follower commits its matching votes.
+//!
+//! A snapshot can [stand in](Rules::vouches_for) for the votes that it has replaced.
 
 use serde::{Deserialize, Serialize};
 
@@ -52,10 +54,13 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
     /// `after + 1`. Returns `after` if that slot does not match.
     pub(super) fn shared(&self, span: Span, after: Slot) -> Slot {
         let (log, rules) = (&self.state.log, &self.protocol.rules);
-        if after < span.after.max(log.before()) {
+        let skips_snapshot = span.through >= log.before() && self.vouches_for(span.ballot);
+        if after < span.after || after < log.before() && !skips_snapshot {
             return after;
         }
-        let end = log.end_of_run(after, |own| rules.is_same_vote(own, span.ballot));
+        let end = log.end_of_run(after.max(log.before()), |own| {
+            rules.is_same_vote(own, span.ballot)
+        });
         end.min(span.through).max(after)
     }
 
@@ -70,12 +75,26 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         reached_by_quorum(protocol.servers, held.after, shared, is_quorum).unwrap_or(held.after)
     }
 
-    /// The longest span that ends at the commit index, or `None` if that slot is compacted.
+    /// Whether this server's snapshot stands in for the votes of `ballot`.
+    fn vouches_for(&self, ballot: Ballot) -> bool {
+        let (rules, snapshot) = (&self.protocol.rules, self.state.snapshot.as_ref());
+        self.protocol.has_snapshot_spans
+            && snapshot.is_some_and(|it| rules.vouches_for(it.last.term, ballot))
+    }
+
+    /// The longest span that ends at the commit index, or `None` if that span is empty.
     pub(super) fn last_chosen(&self) -> Option<Span> {
         let (log, through) = (&self.state.log, self.state.commit);
-        Some(Span {
-            ballot: log.ballot(through)?,
-            after: log.runs().first_of_run(through)? - 1,
+        let (ballot, mut after) = match log.ballot(through) {
+            Some(ballot) => (ballot, log.runs().first_of_run(through)? - 1),
+            None => (self.state.snapshot.as_ref()?.last.term, through),
+        };
+        if after <= log.before() && self.vouches_for(ballot) {
+            after = 0;
+        }
+        (after < through).then_some(Span {
+            ballot,
+            after,
             through,
         })
     }

@@ -91,7 +91,7 @@ pub struct Leader<M: StateMachine> {
     pub reads: VecDeque<PendingReads<M>>,
     /// The number of the latest read round. Each read request starts a round to confirm leadership.
     pub round: u64,
-    /// With CheckQuorum: the servers that have responded since the last heartbeat.
+    /// With CheckQuorum: the servers that have responded since a heartbeat last found a quorum.
     pub heard: ProcessSet,
     /// With CheckQuorum: the number of heartbeats in a row without responses from a quorum.
     pub unanswered: u16,

@@ -85,6 +85,15 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         if !self.may_campaign() {
             return self.become_follower(None);
         }
+        if let Role::PreCandidate { mut votes } = self.state.role
+            && !votes.contains(self.me)
+        {
+            votes.insert(self.me);
+            let has_quorum = self.is_quorum(Purpose::Election, votes);
+            if self.protocol.rules.campaigns_after_deferring(has_quorum) {
+                return self.become_candidate(votes, request_vote);
+            }
+        }
         match self.protocol.extensions.pre_vote {
             true => self.become_pre_candidate(),
             false => self.become_candidate(ProcessSet::default(), request_vote),
@@ -109,12 +118,28 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         }
     }
 
-    /// Handles a pre-vote request. Granting a pre-vote changes no state.
+    /// Handles a pre-vote request. A granted pre-vote is not binding, so it is not recorded.
     pub(super) fn on_request_pre_vote(&mut self, from: ProcessId, term: Term, last: Position) {
         let granted = term == self.state.term
             && (self.protocol.rules).is_up_to_date(last, self.state.log.last());
         let term = self.state.term;
         self.send(from, Message::PreVote { term, granted });
+        if granted && self.protocol.breaks_ties {
+            self.defer_to(from, last);
+        }
+    }
+
+    /// Gives a better rival one election timeout to win. The pre-candidate withholds its own
+    /// pre-vote meanwhile, so it defers at most once in each attempt.
+    fn defer_to(&mut self, rival: ProcessId, last: Position) {
+        let own = (self.state.log.last(), self.me);
+        if let Role::PreCandidate { votes } = &mut self.state.role
+            && votes.contains(self.me)
+            && self.protocol.rules.defers_to((last, rival), own)
+        {
+            votes.remove(self.me);
+            self.set_timer(Timer::Election);
+        }
     }
 
     /// Handles a pre-vote response. A delayed response from an earlier attempt in the same term
@@ -126,7 +151,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
         {
             votes.insert(voter);
             let votes = *votes;
-            if self.is_quorum(Purpose::Election, votes) {
+            if votes.contains(self.me) && self.is_quorum(Purpose::Election, votes) {
                 // Restart the timer, so that the real election gets a full timeout of its own.
                 self.set_timer(Timer::Election);
                 self.become_candidate(votes, request_vote);
@@ -285,9 +310,12 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         let Some(max) = self.protocol.extensions.check_quorum else {
             return true;
         };
-        let mut heard = core::mem::take(&mut self.state.role.heard);
+        let mut heard = self.state.role.heard;
         heard.insert(self.me);
         let is_heard = self.is_quorum(Purpose::Leading, heard);
+        if self.protocol.rules.forgets_responses(is_heard) {
+            self.state.role.heard = ProcessSet::default();
+        }
         let unanswered = &mut self.state.role.unanswered;
         *unanswered = match is_heard {
             true => 0,

@@ -26,8 +26,8 @@
 //!    replication (thesis §10.2.1), and requests an [`Input::Durable`] for its record.
 //! 4. *Group commit.* Sync many records at once, and then release the effects that waited for them.
 //! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives each timer's duration. It also
-//!    gives the heartbeat count that [`Extensions`] needs. The heartbeat interval must be well
-//!    above the round-trip time, and the election timeout must be randomised (§5.6, §9.3).
+//!    gives the heartbeat count that [`Extensions`] needs. The election timeout must be above the
+//!    round-trip time, and must be randomised (§5.6, §9.3).
 //! 6. *Messages.* They may be lost, duplicated and delayed. Reordering should be rare, because a
 //!    leader treats it as loss. While a large message is arriving, step the receiver with the
 //!    message's [keep-alive](Message::keep_alive).
@@ -62,6 +62,7 @@ use crate::protocol::{
     Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::server_ids;
+use crate::timing::LogTimeouts;
 use roles::{LeaderStep, ServerStep};
 
 mod commitment;
@@ -113,6 +114,7 @@ pub struct Raft<M, R: Rules = Published> {
     first_voters: ProcessSet,
     lag_max: u64,
     has_minimum_timeout: bool,
+    breaks_ties: bool,
     limits: Limits,
     extensions: Extensions,
     rules: R,
@@ -149,6 +151,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
             first_voters: ids,
             lag_max: 0,
             has_minimum_timeout: false,
+            breaks_ties: false,
             limits,
             extensions: Extensions::default(),
             rules,
@@ -201,6 +204,26 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
         }
     }
 
+    /// Avoids split votes on long links, where several servers request pre-votes at once. A
+    /// pre-candidate [defers to a better rival](Rules::defers_to) for one election timeout.
+    ///
+    /// This needs [`Extensions::pre_vote`]. Ids break ties, so the servers are not interchangeable.
+    #[must_use]
+    pub fn with_tie_breaking(self) -> Self {
+        Self {
+            breaks_ties: true,
+            ..self
+        }
+    }
+
+    /// Enables the options of Quorate's nodes, whose timers follow [`LogTimeouts::deployed`].
+    #[must_use]
+    pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
+        self.with_extensions(Extensions::all(timeouts.heartbeats()))
+            .with_minimum_timeout()
+            .with_tie_breaking()
+    }
+
     /// Replaces the rules, and keeps all other settings.
     pub fn by_rules<Other: Rules>(self, rules: Other) -> Raft<M, Other> {
         Raft {
@@ -209,6 +232,7 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
             first_voters: self.first_voters,
             lag_max: self.lag_max,
             has_minimum_timeout: self.has_minimum_timeout,
+            breaks_ties: self.breaks_ties,
             limits: self.limits,
             extensions: self.extensions,
             rules,

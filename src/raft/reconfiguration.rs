@@ -61,7 +61,10 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
         }
         let (rules, members) = (&self.protocol.rules, self.members());
         let unknown = proposed.servers().without(self.protocol.ids);
-        if !unknown.is_empty() || !rules.may_change(&members, proposed) {
+        if !unknown.is_empty() || proposed.next.is_empty() {
+            return self.reject(Request::Propose(request), Refusal::TooMuch { max: 0 });
+        }
+        if !rules.may_change(&members, proposed) {
             return self.reject(Request::Propose(request), Refusal::Full);
         }
         match proposed.stage {

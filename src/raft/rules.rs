@@ -49,6 +49,25 @@ pub trait Rules: Send + Sync {
         !hears_leader
     }
 
+    /// With [tie-breaking](super::Raft::with_tie_breaking), a pre-candidate defers to a rival that
+    /// has a more up-to-date log, or an equal log and a lower id. This extends thesis §9.6.
+    fn defers_to(&self, rival: (Position, ProcessId), own: (Position, ProcessId)) -> bool {
+        rival.0 > own.0 || rival.0 == own.0 && rival.1 < own.1
+    }
+
+    /// A pre-candidate that has deferred for a whole timeout campaigns if it has a quorum of
+    /// pre-votes. Otherwise a rival that can send but not receive could prevent every election.
+    fn campaigns_after_deferring(&self, has_quorum: bool) -> bool {
+        has_quorum
+    }
+
+    /// Whether a heartbeat begins a new CheckQuorum period, in which earlier responses do not count
+    /// (thesis §6.2). A period ends only once a quorum has responded, because followers with slow
+    /// disks seldom respond within the same heartbeat interval.
+    fn forgets_responses(&self, is_quorum: bool) -> bool {
+        is_quorum
+    }
+
     /// Whether a leader stays in office. It steps down after `max` consecutive heartbeats without
     /// responses from a quorum (thesis §6.2).
     fn leads_on(&self, unanswered: u16, max: u16) -> bool {

@@ -101,7 +101,8 @@ pub enum Role<M: StateMachine> {
     Follower(Follower),
     /// The server requests pre-votes before it campaigns (thesis §9.6).
     PreCandidate {
-        /// The servers that have granted their pre-votes, this one included.
+        /// The servers that have granted their pre-votes. This server is included, unless it is
+        /// [deferring to a rival](super::Raft::with_tie_breaking).
         votes: ProcessSet,
     },
     /// The server is requesting votes to become leader.
@@ -136,7 +137,7 @@ pub struct Leader<M: StateMachine> {
     /// The number of the latest heartbeat round that confirms leadership for reads (thesis §6.4). A
     /// read starts a new round, and followers echo the number in their responses.
     pub round: u64,
-    /// The servers that have responded since the last heartbeat. Tracked only if
+    /// The servers that have responded since a heartbeat last found a quorum. Tracked only if
     /// [`Extensions::check_quorum`](super::Extensions) is enabled.
     pub heard: ProcessSet,
     /// The number of consecutive heartbeats that no quorum has responded to. Tracked only if

@@ -36,6 +36,9 @@ pub struct Limits {
     /// The maximum number of open sessions, capped at [`SESSIONS_MAX`](super::SESSIONS_MAX).
     /// Opening a session beyond the limit [evicts](super::Sessions::open) others. The log entry
     /// carries the leader's limit, so all servers evict the same sessions.
+    ///
+    /// A snapshot has all sessions and their cached replies in one chunk, which must fit into a
+    /// message of the transport.
     pub sessions_max: usize,
 }
 

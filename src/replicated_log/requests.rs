@@ -109,7 +109,8 @@ pub enum Refusal {
     Full,
     /// The request is too large, so retrying cannot help: split it into smaller requests.
     TooMuch {
-        /// The maximum number of proposals or queries in one request.
+        /// The maximum number of proposals or queries in one request. It is 0 for a membership
+        /// change that is never valid, because it names an unknown id or leaves no voter.
         max: u64,
     },
     /// A leadership transfer is under way: retry soon.

@@ -10,6 +10,8 @@ use crate::raft::{Role, State, StateMachine, concern_members};
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Coordinator<C> {
     request: Option<(Change, C)>,
+    /// The version of the roster in which this leader has found the requested address committed.
+    moved_in: Option<u64>,
 }
 
 /// The action that a [`Coordinator`] asks its node to take.
@@ -27,7 +29,10 @@ pub enum Decision<C> {
 
 impl<C> Default for Coordinator<C> {
     fn default() -> Self {
-        Self { request: None }
+        Self {
+            request: None,
+            moved_in: None,
+        }
     }
 }
 
@@ -62,6 +67,7 @@ impl<C> Coordinator<C> {
         conditions: impl FnOnce() -> Conditions,
     ) -> Option<Decision<C>> {
         let Role::Leader(leader) = &state.role else {
+            self.moved_in = None;
             return Some(Decision::Redirect(self.request.take()?.1));
         };
         if self.request.is_none() && peering.relocation().is_none()
@@ -79,12 +85,20 @@ impl<C> Coordinator<C> {
             roster,
             conditions,
         };
-        let result = match planner.next_step(self.request.as_ref()?.0.clone()) {
+        let (change, version) = (&self.request.as_ref()?.0, roster.version);
+        // At version 0, no address has ever changed.
+        let confirms =
+            matches!(change, Change::SetAddress { .. }) && version > 0 && rules.confirms_move();
+        let result = match planner.next_step(change.clone()) {
             Ok(Next::Wait) => return None,
             Ok(Next::Propose(update)) => return Some(Decision::Propose(update)),
+            Ok(Next::Done(_)) if confirms && *self.moved_in.get_or_insert(version) == version => {
+                return Some(Decision::Propose(Update::Members(roster.members.clone())));
+            }
             Ok(Next::Done(node)) => Ok(node),
             Err(objection) => Err(objection),
         };
+        self.moved_in = None;
         Some(Decision::Respond(self.request.take()?.1, result))
     }
 }

@@ -91,6 +91,13 @@ pub trait Rules: Send + Sync {
         is_majority(membership.voters, remaining) && is_majority(membership.next, remaining)
     }
 
+    /// A leader reports a new address only after it has committed one more update. Followers dial
+    /// the address once they know that it is committed, and the second update tells a quorum so.
+    /// If only the leader knew, its failure could leave the moved member unreachable.
+    fn confirms_move(&self) -> bool {
+        true
+    }
+
     /// A member may join, and thereby register its disk, only once.
     fn may_join(&self, joined_with: Option<&Incarnation>) -> bool {
         joined_with.is_none()

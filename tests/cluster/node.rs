@@ -43,6 +43,10 @@ pub enum Bug {
     AcceptsAnyDisk,
     /// A learner is promoted while it lacks entries of any size.
     PromotesEarly,
+    /// CheckQuorum needs a quorum within one heartbeat interval.
+    ForgetsResponses,
+    NeverDefers,
+    NeverBacksOff,
 }
 
 /// The arguments of a node.
@@ -70,6 +74,22 @@ struct LagsByAnySize;
 impl Rules for LagsByAnySize {
     fn may_lag(&self, _: usize, _: usize, _: bool) -> bool {
         true
+    }
+}
+
+pub struct ForgetsResponses;
+
+impl Rules for ForgetsResponses {
+    fn forgets_responses(&self, _: bool) -> bool {
+        true
+    }
+}
+
+struct NeverDefers;
+
+impl Rules for NeverDefers {
+    fn defers_to(&self, _: (raft::Position, ProcessId), _: (raft::Position, ProcessId)) -> bool {
+        false
     }
 }
 
@@ -101,6 +121,7 @@ fn ends_at_the_snapshot(durable: &mut Durable<Map>) {
 /// A service whose prepared records have the same bug as the others that replace a log.
 pub struct MutatedService {
     service: MemberService,
+    backs_off: bool,
     replaced: Option<fn(&mut Durable<Map>)>,
 }
 
@@ -179,6 +200,10 @@ impl Service<Mutated<Server>> for MutatedService {
         self.service.migrate(log)
     }
 
+    fn leaves_within(&self) -> Duration {
+        self.service.leaves_within()
+    }
+
     fn leave(&mut self, state: &State<Map>) -> bool {
         self.service.leave(state)
     }
@@ -194,7 +219,10 @@ impl Service<Mutated<Server>> for MutatedService {
     }
 
     fn duration_in(&mut self, state: &State<Map>, timer: &raft::Timer) -> Duration {
-        self.service.duration_in(state, timer)
+        match timer {
+            raft::Timer::Election if !self.backs_off => self.service.duration(timer),
+            _ => self.service.duration_in(state, timer),
+        }
     }
 }
 
@@ -202,6 +230,8 @@ fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
     let rules: &'static dyn Rules = match bug {
         Bug::ReadsWithoutQuorum => &NeedsNoQuorumToRead,
         Bug::PromotesEarly => &LagsByAnySize,
+        Bug::ForgetsResponses => &ForgetsResponses,
+        Bug::NeverDefers => &NeverDefers,
         _ => &Published,
     };
     let server = match bug {
@@ -224,6 +254,9 @@ fn protocol(bug: Bug, server: Raft<Map>) -> Mutated<Server> {
         | Bug::LacksExtensions
         | Bug::RestartsTransfers
         | Bug::AcceptsAnyDisk
+        | Bug::ForgetsResponses
+        | Bug::NeverDefers
+        | Bug::NeverBacksOff
         | Bug::PromotesEarly => {}
     }
     mutated
@@ -308,6 +341,13 @@ pub async fn plant(
     Ok(assembly.map(|server, service| {
         let protocol = protocol(bug, server);
         let replaced = protocol.replaced;
-        (protocol, MutatedService { service, replaced })
+        (
+            protocol,
+            MutatedService {
+                backs_off: bug != Bug::NeverBacksOff,
+                service,
+                replaced,
+            },
+        )
     }))
 }

@@ -15,6 +15,7 @@ mod failed_transfers;
 mod fixtures;
 mod founders;
 mod joining;
+mod latency;
 mod ledger;
 mod load;
 mod members;

@@ -23,12 +23,29 @@ pub fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
 }
 
 pub fn on_log(protocol: &'static str, scenario: impl AsyncFn(Session) + 'static) {
+    on_nodes(protocol, 3, async move |_, session| scenario(session).await);
+}
+
+pub fn client(protocol: &str, cluster: &harness::Cluster) -> Client {
+    let new = match protocol {
+        PROTOCOL => Client::new,
+        _ => Client::of_multi_paxos,
+    };
+    new(CLUSTER, cluster.addresses.clone(), PATIENCE)
+}
+
+pub fn on_nodes(
+    protocol: &'static str,
+    nodes: u16,
+    scenario: impl AsyncFn(&harness::Cluster, Session) + 'static,
+) {
     let outcome = harness::simulate(0, Defects::default(), async move {
-        let cluster = harness::Cluster::start(harness::directed_plan(), 3, move |boot| {
+        let cluster = harness::Cluster::start(harness::directed_plan(), nodes, move |boot| {
             Box::pin(async move {
                 let (mut site, mut settings) =
                     (boot.site(protocol).await?, MemberSettings::default());
                 site.settings = Default::default();
+                settings.listens_at = Some((site.nodes[site.me.index()].clone(), 0));
                 settings.disk = DiskSpace::watch(Path::new("data"), RESERVE);
                 match protocol {
                     PROTOCOL => boot.run(key_value::assemble(site, settings).await?).await,
@@ -39,19 +56,14 @@ pub fn on_log(protocol: &'static str, scenario: impl AsyncFn(Session) + 'static)
                 }
             })
         });
-        let new = match protocol {
-            PROTOCOL => Client::new,
-            _ => Client::of_multi_paxos,
-        };
-        let client = new(CLUSTER, cluster.addresses.clone(), PATIENCE);
-        let client = Arc::new(client.with_turn(PATIENCE));
+        let client = Arc::new(client(protocol, &cluster).with_turn(PATIENCE));
         let session = client.session().await.unwrap();
         sleep(Duration::from_secs(3)).await;
         client
             .transfer_leadership(Some(ProcessId(0)))
             .await
             .unwrap();
-        scenario(session).await;
+        scenario(&cluster, session).await;
     });
     assert_eq!(outcome.violations, [].into(), "{protocol}");
 }

@@ -832,3 +832,48 @@ async fn the_handshakes_of_one_host_do_not_displace_those_of_another() {
     slow.write_all(&[0; 4]).await.unwrap();
     assert_eq!(slow.read(&mut [0]).await.unwrap(), 1);
 }
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn a_burst_of_connections_fits_into_the_backlog() {
+    let listener = bind(&any_port().into(), false).await.unwrap();
+    for _ in 0..800 {
+        // A closed connection keeps its place, because nothing accepts it.
+        let connect = TcpStream::connect(listener.local_addr().unwrap());
+        timeout(PATIENCE, connect).await.unwrap().unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_client_that_reads_late_keeps_its_connection() {
+    let settings = TransportSettings {
+        stall_timeout: Duration::from_millis(100),
+        hello_timeout: Duration::from_secs(2),
+        ..TransportSettings::default()
+    };
+    let (mut zero, address) = alone(&settings).await;
+    let (mut client, answers) = asking(&mut zero, address, 1).await;
+    let answer = "x".repeat(60_000);
+    (0..200).for_each(|_| answers.put(&answer).unwrap());
+    // The node closes this connection at its hello timeout, many stall timeouts later.
+    read_all(&mut TcpStream::connect(address).await.unwrap()).await;
+    for _ in 0..200 {
+        assert!(client.receiver.next::<String>().await.unwrap().is_some());
+    }
+}
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+async fn a_silent_address_does_not_hide_the_next_one_of_its_host() {
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind(any_port()).unwrap();
+    let listeners = [
+        socket.listen(0).unwrap(),
+        TcpListener::bind(any_port()).await.unwrap(),
+    ];
+    let addresses = listeners.each_ref().map(|it| it.local_addr().unwrap());
+    // Linux ignores requests to connect while the backlog is full.
+    let _filling = TcpStream::connect(addresses[0]).await.unwrap();
+    let stream = timeout(PATIENCE, quorate_node::environment::connect_tcp(&addresses)).await;
+    assert_eq!(stream.unwrap().unwrap().peer_addr().unwrap(), addresses[1]);
+}

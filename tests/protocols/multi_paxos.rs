@@ -374,3 +374,31 @@ fn a_malformed_snapshot_is_reported_and_downloaded_again() {
     cluster.settle();
     assert_eq!(cluster.state(C).unwrap().applied.machine, Register(vec![1]));
 }
+
+#[test]
+fn after_a_restart_neither_a_candidate_nor_a_follower_downloads_a_snapshot_of_its_own_votes() {
+    for pair in [[A, B], [B, A]] {
+        let paxos = MultiPaxos::new(3, Limits::default()).unwrap();
+        let mut cluster = Cluster::new(paxos.deployed(&Default::default()), 0);
+        elect(&mut cluster, [A, B]);
+        (1..=3).for_each(|command| propose(&mut cluster, A, None, command));
+        cluster.settle();
+        cluster.submit(A, Request::Compact);
+        cluster.settle();
+        for server in pair {
+            cluster.crash(server);
+            cluster.restart(server);
+        }
+        assert_eq!(
+            (
+                cluster.state(A).unwrap().commit,
+                cluster.state(B).unwrap().commit
+            ),
+            (3, 0)
+        );
+        elect(&mut cluster, pair);
+        let restarted = cluster.state(B).unwrap();
+        assert_eq!(restarted.applied.machine.0, [1, 2, 3]);
+        assert!(restarted.snapshot.is_none());
+    }
+}

@@ -116,8 +116,7 @@ pub fn model(
     let mut protocol = protocol.expect("there is a server").by_rules(code.rules);
     let timeouts = size.settings.timeouts();
     if size.settings.deployed {
-        protocol = protocol.with_pre_vote().with_back_off();
-        protocol = protocol.with_check_quorum(timeouts.heartbeats());
+        protocol = protocol.deployed(&timeouts);
     }
     let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
     let requests = owners.cycle().zip((1..=size.commands).map(propose));

@@ -20,8 +20,7 @@ use clap::Args;
 use itertools::{Itertools, iproduct};
 use quorate::protocol::ProcessId;
 use quorate::raft::{
-    self, Entry, Extensions, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term,
-    Timer,
+    self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
 };
 use quorate_checker::{Liveness, Running};
 use serde::Serialize;
@@ -115,8 +114,7 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
         Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
     let timeouts = size.settings.timeouts();
     if size.settings.deployed {
-        let extensions = Extensions::all(timeouts.heartbeats());
-        protocol = protocol.with_extensions(extensions).with_minimum_timeout();
+        protocol = protocol.deployed(&timeouts);
     }
     let requests = iproduct!(0..size.servers, 1..=size.commands)
         .map(|(server, command)| (ProcessId(server.into()), propose(command)));
@@ -158,12 +156,6 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .resolution(size.settings.resolution())
         .bound(move |server| target_term(server) <= size.terms.into())
         .spent(is_spent)
-        .interchangeable_by(0..servers, |it| {
-            renamed(it).history(|history, to| History {
-                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
-                ..history.clone()
-            })
-        })
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
                 .within(deadline(size))
@@ -178,6 +170,15 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
             .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
             .tolerating(minority(size), 0..servers),
         );
+    // As deployed, ids break ties between pre-candidates.
+    if !size.settings.deployed {
+        check = check.interchangeable_by(0..servers, |it| {
+            renamed(it).history(|history, to| History {
+                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
+                ..history.clone()
+            })
+        });
+    }
     if servers >= 5 {
         // The orders of the deliveries between two timeouts are too many.
         check = check.ordered_links();
@@ -269,10 +270,12 @@ fn has_conflict(servers: &[Arc<Server>], history: &History) -> bool {
 // Liveness
 
 /// The server with the best log may lose one election to a higher term, and a vote for another
-/// candidate may put off its own. With CheckQuorum, an old leader first takes two timeouts to step down.
+/// candidate may put off its own. As deployed, an old leader first takes two timeouts to step down,
+/// and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
-    let longest = *timeouts.of_server(false, &Timer::Election).end();
+    let back_off = 1 << timeouts.raft_doublings(size.terms.into());
+    let longest = *timeouts.of_server(false, &Timer::Election).end() * back_off;
     let stepping_down = 2 * timeouts.election * size.settings.deployed.into();
     stepping_down + longest * size.servers.max(3).into()
 }

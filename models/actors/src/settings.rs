@@ -22,7 +22,7 @@ fn milliseconds(count: u32) -> Duration {
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct LogSettings {
-    /// Use the nodes' options: Pre-Vote, CheckQuorum, stickiness and the minimum timeout
+    /// Use the nodes' options, such as Pre-Vote, CheckQuorum and back-off
     #[arg(long)]
     pub deployed: bool,
     /// The time between a leader's heartbeats
@@ -38,7 +38,10 @@ impl LogSettings {
         let mut timeouts = LogTimeouts::default();
         timeouts.heartbeat = milliseconds(self.heartbeat_milliseconds);
         timeouts.election = milliseconds(self.election_milliseconds);
-        timeouts
+        match self.deployed {
+            true => timeouts.deployed(),
+            false => timeouts,
+        }
     }
 
     /// The checker's tick. The longest election timeout may end in half a millisecond.

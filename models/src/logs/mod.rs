@@ -14,6 +14,7 @@ use quorate::{multi_paxos, raft};
 
 use crate::system::Process;
 
+pub(crate) mod check_quorum;
 pub(crate) mod features;
 pub(crate) mod goals;
 pub(crate) mod queues;
@@ -59,6 +60,7 @@ pub(crate) struct Leading<'a, M: StateMachine> {
     pub progress: &'a PerProcess<Progress<M>>,
     pub reads: &'a VecDeque<PendingReads<M>>,
     pub heard: ProcessSet,
+    pub unanswered: u16,
     pub transfer: Option<Transfer>,
 }
 
@@ -117,6 +119,7 @@ impl<M: StateMachine> LogState<M> for raft::State<M> {
                     progress: &it.progress,
                     reads: &it.reads,
                     heard: it.heard,
+                    unanswered: it.unanswered,
                     transfer: it.transfer,
                 }),
                 _ => None,
@@ -152,6 +155,7 @@ impl<M: StateMachine> LogState<M> for multi_paxos::State<M> {
                     progress: &it.progress,
                     reads: &it.reads,
                     heard: it.heard,
+                    unanswered: it.unanswered,
                     transfer: it.transfer,
                 }),
                 _ => None,

@@ -94,6 +94,7 @@ impl Declaration for MultiPaxosEntry {
             properties::TITLES,
             promises::TITLES,
             situations::TITLES,
+            logs::check_quorum::TITLES,
             logs::goals::TITLES,
             logs::situations::TITLES,
         ]);
@@ -107,7 +108,7 @@ impl Declaration for MultiPaxosEntry {
             (
                 Group::Protocol,
                 "heartbeats pre-vote check-quorum transfers snapshots takes-first keeps-tail \
-                 unmarked-max entries-max in-flight-max keep-alives",
+                 snapshot-spans unmarked-max entries-max in-flight-max keep-alives",
             ),
             (Group::Checking, "slot"),
         ];

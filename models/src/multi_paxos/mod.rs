@@ -36,5 +36,8 @@ fn protocol<R: Rules>(parameters: &parameters::Parameters, rules: R) -> MultiPax
         let heartbeats = NonZeroU16::new(parameters.check_quorum.into());
         paxos = paxos.with_transfer(heartbeats.unwrap_or(NonZeroU16::MIN));
     }
+    if parameters.snapshot_spans {
+        paxos = paxos.with_snapshot_spans();
+    }
     paxos.by_rules(rules)
 }

@@ -9,12 +9,14 @@ use quorate::replicated_log::{
 };
 
 use super::promises::{
-    ASKS, DEFERS, KEEPS_VOTES, NAMES, NO_LATE_TRANSFER, RESTARTS_TIMER, WHOLE_LOG,
+    ASKS, DEFERS, FORCES, KEEPS_VOTES, NAMES, NEVER_WAITS, NO_LATE_TRANSFER, REPORTS,
+    RESTARTS_TIMER, SPARES, WHOLE_LOG,
 };
 use super::properties::{
     AGREEMENT, APPLIED_ONCE, ENDS, FETCHES, GROWS, LATER_LEADERS, LINEARIZABLE, NOT_FORGED,
     REPLICAS_AGREE, STAYS, VALIDITY,
 };
+use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, instead, unforced};
 use crate::reduction::SPENT;
@@ -390,6 +392,66 @@ pub(super) const MUTANTS: &[Mutant] = &[
         rule!(
             fn grants_pre_vote(&self, _: bool) -> bool {
                 true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "forgets-responses",
+            "a quorum must respond within one heartbeat interval",
+        ),
+        (KEEPS_LEADER, "quorum-of-five"),
+        rule!(
+            fn forgets_responses(&self, _: bool) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "downloads-own-votes",
+            "a server gets a snapshot of votes that it has",
+        ),
+        (SPARES, "snapshot-spans"),
+        rule!(
+            fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
+                false
+            }
+        ),
+    ),
+    mutant(
+        (
+            "vouches-for-any-vote",
+            "a snapshot stands in for votes of any ballot",
+        ),
+        (REPORTS, "snapshot-spans-rivals"),
+        rule!(
+            fn vouches_for(&self, _: Ballot, _: Ballot) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "snapshot-delays-heartbeats",
+            "a leader's heartbeats wait for its snapshot",
+        ),
+        (NEVER_WAITS, "snapshot-buffered"),
+        rule!(
+            fn forces_snapshot(&self, _: bool) -> bool {
+                true
+            }
+        ),
+    ),
+    mutant(
+        (
+            "snapshot-not-forced",
+            "an acceptor can send a snapshot that is not durable",
+        ),
+        (FORCES, "snapshot-buffered"),
+        rule!(
+            fn forces_snapshot(&self, _: bool) -> bool {
+                false
             }
         ),
     ),

@@ -58,6 +58,9 @@ pub(crate) struct Parameters {
     /// Let a leader keep entries that its snapshot covers, for lagging followers
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keeps_tail: bool,
+    /// Send no snapshot to a server that has the votes that it covers
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub snapshot_spans: bool,
     /// Mark the log as chosen after this many newly chosen slots; 0 for only with a promise
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
@@ -121,6 +124,7 @@ impl Default for Parameters {
             snapshots: 0,
             takes_first: false,
             keeps_tail: false,
+            snapshot_spans: false,
             unmarked_max: 0,
             heartbeats: false,
             pre_vote: false,

@@ -115,7 +115,10 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            has_rivals && servers > 1 && parameters.snapshots > 0,
+            // Of two servers, each has every chosen value, so spans make a snapshot unnecessary.
+            has_rivals
+                && servers > 1 + u16::from(parameters.snapshot_spans)
+                && parameters.snapshots > 0,
             FETCHES,
             steps(Any, fetches),
         ),

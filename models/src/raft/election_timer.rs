@@ -33,6 +33,12 @@ fn restarts_correctly<P: AnyRaft>(
     receiver: &State<Register>,
     effects: &[Effect<P>],
 ) -> bool {
+    if let (Message::RequestPreVote { .. }, Role::PreCandidate { .. }) =
+        (&envelope.message, &receiver.role)
+    {
+        // `ties::DEFERS` checks this case.
+        return true;
+    }
     let is_from_leader = match envelope.message {
         Message::AppendEntries { term, .. }
         | Message::Commit { term, .. }

@@ -17,7 +17,7 @@ use super::properties::{
 };
 use super::sole_candidate::ELECTED;
 use super::transfers::SUCCEEDS;
-use super::{batches, model, settling, unbounded_model};
+use super::{batches, model, settling, ties, unbounded_model};
 use crate::actor_mutants::Exception;
 use crate::actors;
 use crate::declaration::{All, Built, Declaration, features};
@@ -58,6 +58,7 @@ impl Declaration for RaftEntry {
         "sometimes: --refinement true | --refinement true --servers 7\n",
         "sometimes: --batches true\n",
         "sometimes: --keep-alives true\n",
+        "sometimes: --pre-vote true --breaks-ties true\n",
         "# Walks are too short to tell this from a few crashes.\nnever: --any-restarts\n",
         "# Walks check no liveness.\nnever: --settles\n"
     );
@@ -177,6 +178,9 @@ impl Declaration for RaftEntry {
         if parameters.added.batches {
             batches::validate(parameters)?;
         }
+        if parameters.added.breaks_ties && (!parameters.pre_vote || parameters.symmetry) {
+            return Err("--breaks-ties compares the ids of pre-candidates: give --pre-vote true --symmetry false".into());
+        }
         let has_liveness = parameters.is_unbounded();
         restarts.validate(parameters.framework, &parameters.environment, has_liveness)?;
         refinement.validate(parameters.framework, parameters.symmetry)?;
@@ -185,7 +189,11 @@ impl Declaration for RaftEntry {
 
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built {
         let mutant = mutant.map(|name| find(name, MUTANTS));
-        let keep_alives = parameters.added.keep_alives;
+        let Added {
+            keep_alives,
+            breaks_ties,
+            ..
+        } = parameters.added;
         let protocol = move |parameters: &Parameters| {
             let mut raft =
                 mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
@@ -193,7 +201,17 @@ impl Declaration for RaftEntry {
             if keep_alives && raft.effects.is_none() {
                 raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
             }
+            if breaks_ties {
+                raft.protocol = raft.protocol.with_tie_breaking();
+            }
             raft
+        };
+        let bounded_model = move |parameters: &Parameters| {
+            let mut checked = model(parameters, protocol(parameters));
+            if parameters.pre_vote {
+                ties::add(&mut checked, parameters.servers, breaks_ties);
+            }
+            checked
         };
         if parameters.is_unbounded() {
             return Ok(in_quotient(move || {
@@ -201,13 +219,11 @@ impl Declaration for RaftEntry {
             }));
         }
         if parameters.framework == Framework::ActorModel {
-            return Ok(in_actor_system(move || {
-                model(&parameters, protocol(&parameters))
-            }));
+            return Ok(in_actor_system(move || bounded_model(&parameters)));
         }
         let interchangeable = parameters.symmetry.then(|| parameters.interchangeable());
         Ok(in_system_or_orbits(interchangeable, move || {
-            let mut checked = model(&parameters, protocol(&parameters));
+            let mut checked = bounded_model(&parameters);
             parameters.added.restarts.apply(&mut checked.model);
             if parameters.added.batches {
                 batches::allow(&mut checked.model);
@@ -247,6 +263,8 @@ impl Declaration for RaftEntry {
             super::sole_candidate::TITLES,
             super::steadiness::TITLES,
             super::transfers::TITLES,
+            ties::TITLES,
+            logs::check_quorum::TITLES,
             logs::goals::TITLES,
             logs::situations::TITLES,
         ]);
@@ -259,7 +277,7 @@ impl Declaration for RaftEntry {
             ),
             (
                 Group::Protocol,
-                "heartbeats replicates pre-vote ignores-candidates check-quorum transfers \
+                "heartbeats replicates pre-vote breaks-ties ignores-candidates check-quorum transfers \
                  snapshots takes-first keeps-tail unmarked-max entries-max in-flight-max keep-alives",
             ),
             (Group::Timing, "terms-left ahead-max"),

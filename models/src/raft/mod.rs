@@ -34,6 +34,7 @@ pub(crate) mod sole_candidate;
 pub mod spent;
 pub mod steadiness;
 pub mod terms;
+mod ties;
 pub mod transfers;
 
 pub(crate) use abstraction::value_of;
@@ -110,6 +111,9 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     };
     let voters = (0..parameters.servers).map(ProcessId).collect();
     promises::add(&mut checked, voters);
+    if parameters.check_quorum > 0 {
+        promises::add_check_quorum(&mut checked, parameters.servers, parameters.check_quorum);
+    }
     checked
 }
 

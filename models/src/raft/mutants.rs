@@ -13,8 +13,9 @@ use quorate_checker::quotient::SAME_STEPS;
 use super::parameters::Parameters;
 use super::{
     bounded_liveness, election_timer, liveness, local_rules, properties, protocol, steadiness,
-    transfers,
+    ties, transfers,
 };
+use crate::logs::check_quorum::KEEPS_LEADER;
 use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
@@ -243,6 +244,24 @@ wrong_rule!(
     LeadsOn,
     fn leads_on(&self, _: u16, _: u16) -> bool {
         true
+    }
+);
+wrong_rule!(
+    ForgetsResponses,
+    fn forgets_responses(&self, _: bool) -> bool {
+        true
+    }
+);
+wrong_rule!(
+    NeverDefers,
+    fn defers_to(&self, _: (Position, ProcessId), _: (Position, ProcessId)) -> bool {
+        false
+    }
+);
+wrong_rule!(
+    GivesUpForRival,
+    fn campaigns_after_deferring(&self, _: bool) -> bool {
+        false
     }
 );
 wrong_rule!(
@@ -1032,5 +1051,26 @@ pub const MUTANTS: &[Mutant] = &[
         breaks: properties::LINEARIZABLE,
         instance: "mix-29",
         bug: Bug::Effects(repeats_first_reply),
+    },
+    Mutant {
+        name: "forgets-responses",
+        summary: "a quorum must respond within one heartbeat interval",
+        breaks: KEEPS_LEADER,
+        instance: "quorum-of-five",
+        bug: ForgetsResponses::BUG,
+    },
+    Mutant {
+        name: "never-defers",
+        summary: "a pre-candidate campaigns against a better rival",
+        breaks: ties::DEFERS,
+        instance: "ties",
+        bug: NeverDefers::BUG,
+    },
+    Mutant {
+        name: "gives-up-for-rival",
+        summary: "a pre-candidate that has deferred discards its pre-votes",
+        breaks: ties::RESUMES,
+        instance: "ties",
+        bug: GivesUpForRival::BUG,
     },
 ];

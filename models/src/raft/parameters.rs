@@ -136,6 +136,9 @@ pub(crate) struct Added {
     /// Let a follower notice entries and chunks while they arrive, as on a slow link
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keep_alives: bool,
+    /// Let a pre-candidate defer to a rival with a better log or a lower id
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
+    pub breaks_ties: bool,
 }
 
 impl Default for Parameters {

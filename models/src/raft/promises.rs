@@ -11,7 +11,10 @@ use quorate::raft::{
 use quorate::replicated_log::is_probe;
 use quorate_checker::Claimed;
 
+use super::Model;
 use super::predicates::{RaftOf, entries, indexed};
+use super::properties::AnyRaft;
+use crate::logs::check_quorum::{KEEPS_LEADER, keeps_leader};
 use crate::presentation::properties;
 use crate::system::promises::{ProtocolStep, promise};
 use crate::system::{Application, System};
@@ -70,6 +73,22 @@ pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     promise(checked, COMMITS, move |step| commits_safely(step, voters));
     promise(checked, READS, move |step| confirms_reads(step, voters));
     promise(checked, REPLIES, replies_on_commit);
+}
+
+/// Adds the promise of CheckQuorum, for fixed members. `period` is in heartbeats.
+pub(super) fn add_check_quorum<P: AnyRaft>(
+    checked: &mut Claimed<Model<P>>,
+    servers: u16,
+    period: u8,
+) {
+    use Message::{Appended, NotAppended, Received};
+    promise(checked, KEEPS_LEADER, move |step| {
+        let response = step.received().filter(|(_, it)| {
+            it.term() == step.before.term
+                && matches!(it, Appended { .. } | NotAppended { .. } | Received { .. })
+        });
+        keeps_leader(step, response.map(|(from, _)| from), servers, period)
+    });
 }
 
 fn leader<M: StateMachine>(state: &State<M>) -> Option<&Leader<M>> {

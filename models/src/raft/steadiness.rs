@@ -88,13 +88,12 @@ fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);
     let mut others = state.live().filter(|(server, _)| *server != leader);
-    let are_behind = others.all(|(_, knows)| {
+    let are_behind = others.all(|(server, knows)| {
         let votes = match knows.role {
-            Role::PreCandidate { votes } | Role::Candidate { votes } => votes.len(),
-            Role::Follower(_) | Role::Leader(_) => 0,
+            Role::PreCandidate { votes } | Role::Candidate { votes } => votes,
+            Role::Follower(_) | Role::Leader(_) => ProcessSet::default(),
         };
-        // One vote is the server's own.
-        knows.term <= leads.term && votes <= 1
+        knows.term <= leads.term && votes.iter().all(|voter| voter == server)
     });
     let mut in_flight = state.network.in_flight();
     let is_promised = in_flight.any(|envelope| match envelope.message {

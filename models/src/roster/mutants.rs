@@ -7,8 +7,8 @@ use quorate::roster::{Disks, Incarnation, Roster, Route, Rules, Standard};
 use quorate_checker::entry::MutantSummary;
 
 use super::properties::{
-    CHANGES_END, FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, NO_WRITE_LOST,
-    USABLE,
+    CHANGES_END, FEW_UPDATES, HAS_DATA, HAS_LEADER, KEEPS_MAJORITY, MEMBERS_START, MOVE_IS_KNOWN,
+    NO_WRITE_LOST, USABLE,
 };
 use crate::mutant::wrong_rule;
 
@@ -97,6 +97,12 @@ wrong_rule!(
         Standard.may_move(Membership::new(membership.voters), remaining)
     }
 );
+wrong_rule!(
+    ReportsMoveEarly,
+    fn confirms_move(&self) -> bool {
+        false
+    }
+);
 
 struct LagsByAnySize;
 
@@ -145,6 +151,8 @@ const MUTANTS: &[Row] = &[
         KEEPS_MAJORITY, "one-down", ChangesWithoutQuorum::BUG),
     ("ignores-next-voters", "a learner gets a wrong address just before it is promoted",
         KEEPS_MAJORITY, "moved-learner", IgnoresNextVoters::BUG),
+    ("reports-move-early", "a new address is reported while only the leader knows it",
+        MOVE_IS_KNOWN, "corrected", ReportsMoveEarly::BUG),
     ("lags-by-any-size", "a learner is promoted while it lacks entries of any size",
         HAS_DATA, "slow-learner", Bug::RaftRule("may_lag", &LagsByAnySize)),
     ("never-promotes", "a learner that has the whole log is not promoted",

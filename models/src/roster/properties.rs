@@ -17,6 +17,7 @@ properties! {
     pub(super) HAS_DATA = "a new voter has the writes from before it was added";
     pub(super) USABLE = "a majority of the voters has usable addresses";
     pub(super) KEEPS_MAJORITY = "without a fault, no change takes the majority away";
+    pub(super) MOVE_IS_KNOWN = "a majority knows a new address before it is reported";
     pub(super) FEW_UPDATES = "each change takes a bounded number of updates";
     pub(super) HAS_LEADER = "a reachable majority eventually has a leader";
     pub(super) CHANGES_END = "each change completes or can be cancelled";
@@ -38,6 +39,10 @@ pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
         Property::holds(HAS_DATA, Condition::always(voters_have_data)),
         Property::holds(USABLE, Condition::always(addresses_are_usable)),
         Property::holds(KEEPS_MAJORITY, Condition::always(keeps_majority)),
+        Property::holds(
+            MOVE_IS_KNOWN,
+            Condition::always(|_, world: &World| !world.has_reported_early),
+        ),
         Property::holds(FEW_UPDATES, Condition::always(has_few_updates)),
         Property::holds(HAS_LEADER, Condition::eventually_always(has_leader)),
         Property::holds(

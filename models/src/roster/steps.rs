@@ -31,6 +31,7 @@ impl Model for Cluster {
             relocation: None,
             responses: vec![0; self.scenario.operators.len()],
             has_accepted: false,
+            has_reported_early: false,
             prepared: 0,
             client: Client::default(),
             before_joining: [Written::default(); _],
@@ -400,6 +401,15 @@ impl Cluster {
         match caller {
             Caller::Preparation => world.prepared += usize::from(result.is_ok()),
             Caller::Operator(operator) => {
+                if let (Ok(_), Change::SetAddress { node, address }) =
+                    (result, self.change_of(world, caller))
+                {
+                    // Only faults that lose or rewrite stores can undo what a majority has stored.
+                    let is_intact = world.faults.wiped.is_none() && !world.faults.has_relocated;
+                    let informed = world.nodes_that_know(node, &address);
+                    world.has_reported_early |= is_intact
+                        && !Published.has_quorum(roster.membership, Purpose::Commitment, informed);
+                }
                 world.responses[operator] += 1;
                 world.has_accepted |= result.is_ok();
             }

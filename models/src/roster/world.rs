@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{self, ENTRY_BYTES, Extensions, Limits, Message, Raft, Term};
-use quorate::roster::{Disks, Incarnation, Relocation, Roster, Route, Rules};
+use quorate::roster::{Address, Disks, Incarnation, Relocation, Roster, Route, Rules};
 use quorate_system::{Interned, Interner};
 
 use super::machine::{Machine, Server, Written};
@@ -50,6 +50,8 @@ pub(super) struct World {
     /// The number of each operator's changes that have a response.
     pub(super) responses: Vec<usize>,
     pub(super) has_accepted: bool,
+    /// Whether an operator was told of a new address before a majority had stored it.
+    pub(super) has_reported_early: bool,
     /// The number of changes of the prepared start that were accepted.
     pub(super) prepared: usize,
     pub(super) client: Client,
@@ -113,6 +115,16 @@ impl World {
     pub(super) fn originals(&self) -> impl Iterator<Item = (ProcessId, &Process)> {
         self.processes()
             .filter(|(node, _)| self.faults.wiped != Some(*node))
+    }
+
+    /// The nodes whose stored rosters have this address for a member.
+    pub(super) fn nodes_that_know(&self, member: ProcessId, address: &Address) -> ProcessSet {
+        let knows = |node: &ProcessId| match self.host(*node) {
+            Host::Running(it) => it.peering.committed().address(member) == Some(address),
+            Host::Stopped(it) => it.roster.address(member) == Some(address),
+            Host::Empty | Host::Retired => false,
+        };
+        ids().filter(knows).collect()
     }
 
     /// The disk that a node creates now.

@@ -19,6 +19,8 @@ const REGISTER_TURN: Duration = Duration::from_secs(2);
 const FORWARDING: Duration = Duration::from_secs(10);
 /// The largest factor by which Multi-Paxos lengthens its election timeout.
 const BACK_OFF_MAX: u32 = 16;
+/// The same for Raft.
+const RAFT_BACK_OFF_MAX: u32 = 4;
 /// The accepted probability that split votes exceed a bound.
 const BAD_LUCK: f64 = 1e-6;
 
@@ -33,7 +35,10 @@ impl Bounds<'_> {
     /// The longest round trip with a sync, which may have to wait for an earlier one.
     pub(crate) fn round(&self) -> Duration {
         let it = self.settings;
-        (it.network_latency + it.disk_latency) * 2 * 18 / 10 + it.time_of_byte * 500
+        (it.network_latency + it.disk_latency) * 2 * 18 / 10
+            + it.time_of_byte * 500
+            + it.round_trip
+            + 2 * it.sync_time
     }
 
     /// A write by a connected client. Two-phase commit takes the most rounds. The first write of a
@@ -53,17 +58,19 @@ impl Bounds<'_> {
         RESTART_DELAY + RETRANSMISSION.max(transport.redial_max) + 8 * self.round()
     }
 
-    /// The time until there is a leader. The timeouts of Multi-Paxos start at this `factor`.
+    /// The time until there is a leader. The timeouts start at this `factor`.
     fn election(&self, factor: u32) -> Duration {
         let timeout = self.settings.raft.election;
         // Votes split if two timers fire within half a round. Their range is half a timeout.
         let split = (self.round().as_secs_f64() / timeout.as_secs_f64()).min(0.5);
         let attempts = 1 + BAD_LUCK.log(split).ceil() as u32;
-        let factors = (0..attempts).map(|attempt| match self.protocol {
-            Protocol::MultiPaxos => (factor << attempt.saturating_sub(1).min(4)).min(BACK_OFF_MAX),
-            Protocol::Raft => 1,
+        let factor_max = match self.protocol {
+            Protocol::MultiPaxos => BACK_OFF_MAX,
+            Protocol::Raft => RAFT_BACK_OFF_MAX,
             Protocol::Paxos | Protocol::TwoPhaseCommit => 0,
-        });
+        };
+        let factors =
+            (0..attempts).map(|it| (factor << it.saturating_sub(1).min(4)).min(factor_max));
         timeout * 3 / 2 * factors.sum()
     }
 

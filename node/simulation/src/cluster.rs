@@ -213,6 +213,18 @@ impl Cluster {
         self.nodes().into_iter().find(|node| node.id == id)
     }
 
+    /// Kills a node, and keeps it down until the result is dropped.
+    pub fn kill(&self, id: Machine) -> impl Sized + use<> {
+        self.node(id).map(|node| node.kill())
+    }
+
+    /// Signals a node to stop, and keeps it down until the result is dropped.
+    pub fn stop(&self, id: Machine) -> impl Sized + use<> {
+        self.node(id)
+            .inspect(|node| node.request_stop())
+            .map(|node| node.hold())
+    }
+
     /// Whether no node has lost its data.
     pub(crate) fn is_intact(&self) -> bool {
         self.all().iter().all(|node| !node.is_damaged.get())

@@ -40,6 +40,10 @@ pub(crate) async fn run(service: &impl Service, own: impl Future<Output = Option
         > 2000;
     // Few runs have the default limits, so those favour the drills that need them.
     match fastrand::u8(..32) {
+        _ if settings.has_high_latency() => match service.leader() {
+            Some(_) => own.await,
+            None => outages::fail_over(service).await,
+        },
         0 if fastrand::bool() => outages::stay_down(service).await,
         1..6 if has_capacity && has_long_logs => overload::check_throughput(service).await,
         6..12 if has_capacity => overload::check_distant_burst(service).await,

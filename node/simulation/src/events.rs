@@ -105,6 +105,9 @@ events! {
     SlowRestart: "traffic of a restart checked",
     LaggingCandidate: "lagging candidate checked",
     BusyConnection: "connection of a busy client checked",
+    HighLatency: "elections with high latency checked",
+    MovedLeader: "client of a moved leader checked",
+    Eviction: "eviction of connections checked",
 }
 
 impl Event {

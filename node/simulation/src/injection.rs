@@ -257,6 +257,26 @@ pub fn isolate(node: Machine) -> impl Sized {
     network::impose(Broken, peer_links(node))
 }
 
+/// Lengthens all round trips between nodes and all syncs of logs, until the result is dropped.
+pub fn add_latency(round_trip: Duration, sync_time: Duration) -> impl Sized {
+    let disks =
+        (0..HARNESS).map(|node| disk::impose(node, disk::Condition::SteadilySlow(sync_time)));
+    Undo::all(disks.chain([network::impose(Delayed(round_trip / 2), all_peer_links())]))
+}
+
+/// Lengthens the round trips of a test's own clients, until the result is dropped.
+pub fn add_client_latency(round_trip: Duration) -> impl Sized {
+    network::impose(Delayed(round_trip / 2), links_of(HARNESS))
+}
+
+/// Limits the links between a node and its peers, until the result is dropped.
+pub fn throttle(node: Machine, bytes_per_second: u32) -> impl Sized {
+    network::impose(
+        Throttled(Duration::from_secs(1) / bytes_per_second),
+        peer_links(node),
+    )
+}
+
 pub(crate) fn all_peer_links() -> impl Iterator<Item = Link> {
     (0..HARNESS).flat_map(|from| (0..HARNESS).map(move |to| (from, to)))
 }

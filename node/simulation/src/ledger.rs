@@ -30,7 +30,7 @@ use crate::outcome::Violation::{Growth, Late, LostWrite, Unavailable, WrongBalan
 use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
 use crate::plan::Plan;
-use crate::service::{PATIENCE, Service, limit_bandwidth};
+use crate::service::{PATIENCE, Service, impose_climate};
 use crate::workload::{Workload, eventually, record, settle, start_clients, think};
 use crate::world::disk::{self, Condition::NearlyFull};
 use crate::world::machine::{self, CROWD, Machine, Undo};
@@ -99,7 +99,7 @@ impl Service for Rc<Bank> {
 
 pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
-    let _slow = limit_bandwidth(&plan);
+    let _slow = impose_climate(&plan);
     let cluster = Cluster::start(plan, size, |boot| Box::pin(serve(boot)));
     let bank = Rc::new(Bank {
         cluster: Rc::clone(&cluster),

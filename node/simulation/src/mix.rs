@@ -159,7 +159,7 @@ impl Mix {
     pub(crate) fn draw(rng: &mut Rng, protocol: Protocol, climate: Climate) -> Self {
         let mut mix = Self::draw_usual(rng, protocol);
         match (climate, protocol) {
-            (Climate::SlowLinks, Protocol::Raft | Protocol::MultiPaxos) => {
+            (Climate::SlowLinks | Climate::HighLatency, Protocol::Raft | Protocol::MultiPaxos) => {
                 mix.nodes = pick(rng, &[3, 5]);
             }
             (Climate::LongUptime, _) => {

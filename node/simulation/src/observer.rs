@@ -102,6 +102,10 @@ impl<P: Protocol, S: Service<P>, O: Observer<P>> Service<P> for Observed<S, O, P
         self.0.migrate(log)
     }
 
+    fn leaves_within(&self) -> Duration {
+        self.0.leaves_within()
+    }
+
     fn leave(&mut self, state: &P::State) -> bool {
         self.0.leave(state)
     }

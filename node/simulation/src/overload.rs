@@ -59,7 +59,7 @@ pub(crate) fn start_crowd(service: &impl Service) -> Undo {
 }
 
 /// Starts a client of the crowd that counts its writes.
-fn keep_writing<S: Service>(service: &S, client: &Rc<S::Client>, done: &Rc<Cell<u32>>) {
+pub(crate) fn keep_writing<S: Service>(service: &S, client: &Rc<S::Client>, done: &Rc<Cell<u32>>) {
     let (service, client, done) = (service.clone(), Rc::clone(client), Rc::clone(done));
     let work = async move {
         loop {

@@ -23,7 +23,7 @@ use crate::outcome::{count, history, violate};
 use crate::overload::start_crowd;
 use crate::plan::Plan;
 use crate::rest::write_promptly;
-use crate::service::{self, PATIENCE, Service as _, limit_bandwidth};
+use crate::service::{self, PATIENCE, Service as _, impose_climate};
 use crate::workload::{Workload, check_kept, record, start_clients, think};
 use crate::world::disk::{self, Condition::NearlyFull};
 use crate::world::machine::{Machine, Undo};
@@ -88,7 +88,7 @@ impl service::Service for Run {
 
 pub(crate) async fn scenario(plan: Plan) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
-    let _slow = limit_bandwidth(&plan);
+    let _slow = impose_climate(&plan);
     let cluster = Cluster::start(plan, size, |boot| Box::pin(serve(boot)));
     let run = Run(Rc::clone(&cluster), Rc::clone(&workload));
     let clients = start_clients(&cluster.plan, |_, rng| work(run.clone(), rng));

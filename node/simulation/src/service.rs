@@ -7,7 +7,7 @@ use bytes::Bytes;
 use quorate_node::transport::CallError;
 
 use crate::history::Key;
-use crate::injection::{Subject, all_peer_links};
+use crate::injection::{Subject, add_latency, all_peer_links};
 use crate::plan::Plan;
 use crate::workload::Workload;
 use crate::world::machine::{Machine, Undo};
@@ -62,8 +62,11 @@ pub(crate) trait Service: Subject {
     fn spare(&self) -> Vec<Machine>;
 }
 
-/// Imposes the limit on bandwidth that lasts for the whole run.
-pub(crate) fn limit_bandwidth(plan: &Plan) -> Option<Undo> {
-    let time = Some(plan.settings.time_of_byte).filter(|it| !it.is_zero())?;
-    Some(network::impose(Throttled(time), all_peer_links()))
+/// Imposes the bandwidth and the latencies that last for the whole run.
+pub(crate) fn impose_climate(Plan { settings, .. }: &Plan) -> impl Sized + use<> {
+    let time_of_byte = Some(settings.time_of_byte).filter(|it| !it.is_zero());
+    (
+        time_of_byte.map(|time| network::impose(Throttled(time), all_peer_links())),
+        (settings.has_high_latency()).then(|| add_latency(settings.round_trip, settings.sync_time)),
+    )
 }

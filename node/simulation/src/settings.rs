@@ -17,7 +17,20 @@ pub(crate) enum Climate {
     SlowLinks,
     /// Minutes without a restart, so that leaks add up and long timeouts expire.
     LongUptime,
+    /// Default limits and timeouts, with distant peers, slow disks or both.
+    HighLatency,
 }
+
+/// The round trips and sync times of [`Climate::HighLatency`], in milliseconds.
+const LATENCIES: [(u64, u64); 7] = [
+    (100, 0),
+    (200, 0),
+    (0, 140),
+    (0, 250),
+    (0, 500),
+    (100, 140),
+    (200, 300),
+];
 
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
@@ -36,6 +49,10 @@ pub(crate) struct Settings {
     pub(crate) percent_copied: u8,
     pub(crate) network_latency: Duration,
     pub(crate) disk_latency: Duration,
+    /// The time that is added to each round trip between nodes, for the whole run.
+    pub(crate) round_trip: Duration,
+    /// The longest time that is added to each sync of a log, for the whole run.
+    pub(crate) sync_time: Duration,
     /// The least time for a snapshot, a checkpoint or a deletion. Large ones outlast many batches.
     pub(crate) blob_latency: Duration,
     /// With the default cache, a running node would never read its small store.
@@ -74,6 +91,7 @@ impl Settings {
     pub(crate) fn draw(rng: &mut Rng, nodes: u16, climate: Climate, period: Duration) -> Self {
         let (long_value, time_of_byte, percent_lowered) = match climate {
             Climate::SlowLinks => (pick(rng, &[40_000, 100_000]), pick(rng, &[1, 4, 4]), 0),
+            Climate::HighLatency => (pick(rng, &[16, 300, 5000]), 0, 0),
             Climate::Usual | Climate::LongUptime => {
                 let long_value = pick(rng, &[16, 16, 16, 300, 300, 300, 3000, 40_000]);
                 (long_value, 0, pick(rng, &[0, 25, 25, 50]))
@@ -122,7 +140,7 @@ impl Settings {
         lower(chance, &mut ledger.resend, &[Duration::from_millis(20)]);
         lower(chance, &mut ledger.deadline, &[Duration::from_millis(200)]);
         let (heartbeat, election) = pick(rng, &[(30, 150), (50, 300), (100, 500)]);
-        Self {
+        let mut settings = Self {
             nodes,
             clients,
             think_time: period * clients.into() / operations,
@@ -133,6 +151,8 @@ impl Settings {
             percent_copied: if rng.u8(..32) == 0 { 100 } else { 2 },
             network_latency: Duration::from_micros(pick(rng, &[100, 1000, 5000])),
             disk_latency: Duration::from_micros(pick(rng, &[100, 2000, 8000])),
+            round_trip: Duration::ZERO,
+            sync_time: Duration::ZERO,
             blob_latency: Duration::from_millis(pick(rng, &[0, 0, 30, 200])),
             cache_bytes: pick(rng, &[None, None, Some(0), Some(64 << 10)]),
             room: pick(rng, &[0, 0, 0, 1 << 20]),
@@ -150,6 +170,23 @@ impl Settings {
             limits,
             keeps_roster_file: rng.bool(),
             clients_know_disks: rng.bool(),
+        };
+        if climate == Climate::HighLatency {
+            let (round_trip, sync_time) = pick(rng, &LATENCIES);
+            settings.round_trip = Duration::from_millis(round_trip);
+            settings.sync_time = Duration::from_millis(sync_time);
+            settings.network_latency = Duration::from_micros(100);
+            settings.disk_latency = Duration::from_micros(100);
+            settings.patience = Duration::from_secs(8);
+            settings.raft = KeyValueSettings {
+                snapshot_bytes: settings.raft.snapshot_bytes,
+                ..KeyValueSettings::default()
+            };
         }
+        settings
+    }
+
+    pub(crate) fn has_high_latency(&self) -> bool {
+        !(self.round_trip + self.sync_time).is_zero()
     }
 }

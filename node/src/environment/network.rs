@@ -4,10 +4,19 @@ use std::fmt::Debug;
 use std::io;
 use std::net::SocketAddr;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
+use futures_util::stream::{FuturesUnordered, StreamExt};
 use quorate::roster::Address;
+use socket2::SockRef;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, lookup_host};
+
+/// The requested length of the queue of connections that wait to be accepted. The system lowers it
+/// to its own limit. A connection that does not fit waits a second for TCP's retransmission.
+const BACKLOG: i32 = u16::MAX as i32;
+/// How long a silent address delays the attempt at the host's next one.
+const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 
 /// The receiving half of a connection.
 pub trait Reader: AsyncRead + Debug + Send + Sync + Unpin {}
@@ -61,9 +70,26 @@ pub(crate) async fn look_up(address: &Address) -> io::Result<Vec<SocketAddr>> {
 }
 
 pub(crate) async fn bind_tcp(addresses: &[SocketAddr]) -> io::Result<TcpListener> {
-    TcpListener::bind(addresses).await
+    let listener = TcpListener::bind(addresses).await?;
+    SockRef::from(&listener).listen(BACKLOG)?;
+    Ok(listener)
 }
 
-pub(crate) async fn connect_tcp(address: &Address) -> io::Result<TcpStream> {
-    TcpStream::connect(&look_up(address).await?[..]).await
+/// Connects to whichever of a host's addresses responds first, preferring the earlier ones.
+///
+/// # Errors
+///
+/// If all attempts fail. The error is that of the last to fail.
+pub async fn connect_tcp(addresses: &[SocketAddr]) -> io::Result<TcpStream> {
+    let (mut untried, mut attempts) = (addresses.iter().copied(), FuturesUnordered::new());
+    let mut error = io::ErrorKind::NotFound.into();
+    loop {
+        attempts.extend(untried.next().map(TcpStream::connect));
+        match tokio::time::timeout(ATTEMPT_DELAY, attempts.next()).await {
+            Ok(Some(Ok(stream))) => return Ok(stream),
+            Ok(Some(Err(latest))) => error = latest,
+            Ok(None) => return Err(error),
+            Err(_) => {}
+        }
+    }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use quorate::raft::Limits;
 use quorate::roster::{Address, Relocation, Roster};
-use quorate::timing::LogTimeouts;
+use quorate::timing::{LogTimeouts, ROUND_TRIP_MAX};
 
 use super::{KeyValue, KeyValueSettings, MemberService, MultiPaxosProtocol, Protocol};
 use crate::runtime::{Assembly, Error, NodeSettings, Site};
@@ -12,7 +12,11 @@ use crate::storage::DiskSpace;
 use crate::transport::Peers;
 
 /// The extra time that a new node waits before campaigning, so that peers can finish handshakes.
-const HANDSHAKE: Duration = Duration::from_millis(200);
+/// TCP, TLS and the hello take one round trip each.
+const HANDSHAKE: Duration = ROUND_TRIP_MAX.saturating_mul(3);
+
+/// An upper bound on the encoded size of a session: its client's id, three numbers and a reply.
+const SESSION_BYTES: usize = 64;
 
 /// A Multi-Paxos server persists its commit index at least once per this many committed slots.
 /// After a restart, the server relearns from its peers which slots beyond that index are chosen.
@@ -24,7 +28,8 @@ const UNMARKED_MAX: u64 = 32;
 pub struct MemberSettings {
     /// Timeouts and compaction.
     pub service: KeyValueSettings,
-    /// The protocol's flow control.
+    /// The protocol's flow control. The node keeps at most one session for each 64 bytes of the
+    /// longest frame.
     pub limits: Limits,
     /// Tracks the free space on the node's disk.
     pub disk: DiskSpace,
@@ -103,7 +108,7 @@ pub async fn assemble(
     let store = service(&mut site, settings.service, settings.disk);
     let (nodes, tls) = (site.nodes.clone(), site.tls.clone());
     let service = MemberService::new(store, &site.cluster, nodes, peers.clone(), tls);
-    let protocol = service.protocol(settings.limits)?;
+    let protocol = service.protocol(within_frames(settings.limits, &site))?;
     site.assemble_with(disks, Some(peers), protocol, service)
 }
 
@@ -119,14 +124,24 @@ pub async fn assemble_multi_paxos(
     mut settings: MemberSettings,
 ) -> Result<Assembly<MultiPaxosProtocol, KeyValue>, Error> {
     settings.limits.unmarked_max = settings.limits.unmarked_max.min(UNMARKED_MAX);
-    let heartbeats = LogTimeouts::from(&settings.service).heartbeats();
-    let protocol = MultiPaxosProtocol::new(site.nodes.len(), settings.limits)?
-        .with_pre_vote()
-        .with_back_off()
-        .with_check_quorum(heartbeats)
-        .with_transfer(heartbeats);
+    let limits = within_frames(settings.limits, &site);
+    let protocol = MultiPaxosProtocol::new(site.nodes.len(), limits)?
+        .deployed(&LogTimeouts::from(&settings.service));
     let service = service(&mut site, settings.service, settings.disk);
     site.assemble(protocol, service).await
+}
+
+/// Limits the sessions to those that fit into a frame, because a snapshot has them in one chunk.
+fn within_frames(mut limits: Limits, site: &Site) -> Limits {
+    let sessions_max = (site.settings.transport.frame_max / SESSION_BYTES).max(1);
+    if limits.sessions_max > sessions_max {
+        tracing::warn!(
+            sessions_max,
+            "lowered the limit on sessions to fit into a frame"
+        );
+        limits.sessions_max = sessions_max;
+    }
+    limits
 }
 
 fn service(site: &mut Site, settings: KeyValueSettings, disk: DiskSpace) -> KeyValue {

@@ -2,9 +2,12 @@
 
 use std::time::{Duration, Instant};
 
+use quorate::replicated_log::StateMachine;
+use quorate::timing::transmission;
+
 use super::backup::contents;
 use super::waiting::WaitingClient;
-use super::{Answer, Chunk, Refusal, Replica, Summary};
+use super::{Answer, Chunk, Map, Refusal, Replica, Summary};
 use crate::environment::{Levels, elapsed, now};
 
 /// How long a backup is kept after the client's most recent request for it.
@@ -21,6 +24,8 @@ struct BackupSource {
     chunks: Vec<Chunk>,
     /// The time of the last request.
     requested: Instant,
+    /// The time that the latest part may need to reach the client.
+    transmission: Duration,
     /// Whether the client has requested the last part.
     is_complete: bool,
 }
@@ -33,6 +38,7 @@ impl BackupSource {
             summary,
             chunks,
             requested: now(),
+            transmission: Duration::ZERO,
             is_complete: false,
         }
     }
@@ -43,7 +49,7 @@ impl BackupSource {
 
     /// Whether a client is still downloading this backup, in which case it must not be replaced.
     fn is_busy(&self) -> bool {
-        !self.is_complete && elapsed(self.requested) < REPLACED_AFTER
+        !self.is_complete && elapsed(self.requested) < self.transmission + REPLACED_AFTER
     }
 
     /// The response to `BeginBackup`.
@@ -60,6 +66,7 @@ impl BackupSource {
         let chunk = usize::try_from(part)
             .ok()
             .and_then(|part| self.chunks.get(part));
+        self.transmission = transmission(chunk.map_or(0, Map::chunk_size));
         chunk.cloned().map(Answer::Part).ok_or(Refusal::NoBackup)
     }
 }

@@ -17,6 +17,7 @@ use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::compiled::Compiled;
 use crate::environment::{deadline_in, secret};
 use crate::pending::FULL;
+use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer, Roster, Speaker};
 use quorate::protocol::ProcessId;
@@ -249,6 +250,11 @@ impl Client {
         }
     }
 
+    /// The delay of a node's disk, if the node reported one with its latest [status](Self::status).
+    pub fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
+        self.router.calls.disk_delay(node)
+    }
+
     /// Transfers leadership, and returns the new leader. If `to` is `None`, the target is the first
     /// follower to have the whole log.
     ///
@@ -341,7 +347,7 @@ impl Client {
         operation: Operation,
     ) -> Compiled<'_, Result<Answer, CallError>> {
         Box::pin(async move {
-            let deadline = self.deadline().min(deadline_in(self.turn));
+            let deadline = self.deadline();
             let call = Call::Operation(operation);
             match self
                 .router

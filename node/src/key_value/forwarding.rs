@@ -5,11 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use quorate::protocol::{ProcessId, ProcessSet};
+use quorate::replicated_log::StateMachine;
 use quorate::roster::Disks;
+use quorate::timing::transmission;
 use tokio::sync::Semaphore;
 
 use super::extension::{Call, Request};
-use super::{Answer, Operation, PROTOCOL, Refusal};
+use super::{Answer, Map, Operation, PROTOCOL, Refusal};
 use crate::environment::{Milestone, Tunable, deadline_in, reach, spawn};
 use crate::tls::Tls;
 use crate::transport::{Address, Caller, Calls};
@@ -17,7 +19,7 @@ use crate::window::count_shed;
 
 /// The maximum number of forwarded requests that may await the leader's response.
 const PENDING_MAX: Tunable = Tunable::new("forwarded requests", 1, 1 << 10);
-/// How long to wait for the leader's response to a forwarded request.
+/// How long to wait for the leader's response to a forwarded request, apart from transmission.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
@@ -57,11 +59,16 @@ impl Forwarder {
         reach(Milestone::Forwarded);
         let calls = Arc::clone(&self.calls);
         calls.set_address(leader, address.clone());
+        // A command crosses two links: to the leader, and from there to its followers.
+        let timeout = match &operation {
+            Operation::Execute { command, .. } => TIMEOUT + 2 * transmission(Map::size(command)),
+            _ => TIMEOUT,
+        };
         // Send a versioned request, so that the receiver does not forward it again. Use the maximum
         // version, so that the receiver does not reject it as outdated.
         let request = Request::Versioned(u64::MAX, Call::Operation(operation));
         spawn(async move {
-            let response = calls.ask(leader, request, deadline_in(TIMEOUT)).await;
+            let response = calls.ask(leader, request, deadline_in(timeout)).await;
             let response = response.unwrap_or_else(|why| match why.is_unknown() {
                 true => Err(Refusal::Deposed { leader: None }),
                 false => Err(Refusal::NotLeader { leader: None }),

@@ -10,6 +10,7 @@ use quorate::raft::{
     Role, Sending, State, StateMachine, Timer,
 };
 use quorate::roster::{Conditions, Coordinator, Decision, Objection};
+use quorate::timing::ROUND_TRIP_MAX;
 
 use super::access::authorise_call;
 use super::extension::{Call, MemberRequest, Overview, Progress, Response};
@@ -24,8 +25,9 @@ use crate::transport::{self, Address, Caller, Outbox, Peers, Roster, Wire};
 /// A learner can be promoted only if it lags by at most this many committed entries.
 const LAG_MAX: Tunable = Tunable::new("lag of a promoted learner", 8, 1 << 10);
 /// How long a leader waits before it refuses a membership change because a member is up or down.
-/// The obstacle may be brief: for example, the member may be restarting.
-const SETTLING: Duration = Duration::from_secs(1);
+/// The obstacle may be brief: for example, the member may be restarting. Its peers then dial it
+/// within a second, and the handshakes take up to five round trips.
+const SETTLING: Duration = Duration::from_secs(1).saturating_add(ROUND_TRIP_MAX.saturating_mul(5));
 /// How long a deferred membership change is remembered if its client does not retry it.
 const ABANDONED: Duration = Duration::from_secs(10);
 
@@ -87,10 +89,9 @@ impl MemberService {
     /// If the roster has no nodes, or a limit is zero.
     pub fn protocol(&self, limits: Limits) -> Result<Protocol, ConfigurationError> {
         let raft = Raft::new(ProcessSet::PROCESSES_MAX, limits)?.with_voters(self.roster.first)?;
-        let raft = raft.with_extensions(self.store.settings().extensions());
         Ok(raft
-            .with_lag_max(LAG_MAX.get() as u64)
-            .with_minimum_timeout())
+            .deployed(&self.store.timeouts)
+            .with_lag_max(LAG_MAX.get() as u64))
     }
 
     fn inner(&mut self) -> &mut impl Service<Protocol> {
@@ -384,6 +385,10 @@ impl Service<Protocol> for MemberService {
 
     fn leave(&mut self, state: &State<Map>) -> bool {
         self.inner().leave(state)
+    }
+
+    fn leaves_within(&self) -> Duration {
+        Service::<Protocol>::leaves_within(&self.store)
     }
 
     fn inspect(&mut self, inspection: Inspection<'_, Protocol>) {

@@ -118,9 +118,9 @@ impl Router {
         speaker: Speaker,
         node: ProcessId,
         call: &Call,
-        wait: Wait,
+        mut wait: Wait,
     ) -> Result<Response, NoAnswer> {
-        let connection = self.calls.connection(speaker, node, wait.until).await;
+        let connection = self.calls.connection(speaker, node, &mut wait).await;
         if let Err(NoAnswer::NotConnected(error)) = &connection
             && let Error::OtherNode {
                 found: Some(found), ..

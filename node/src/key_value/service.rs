@@ -389,7 +389,16 @@ where
     }
 
     fn leave(&mut self, state: &P::State) -> bool {
-        self.transfers.leave(&state.replica(self.me))
+        let connected = self.space.neighbours.reports().connected;
+        let is_alone = connected.both(self.space.voters).is_empty();
+        self.transfers.leave(&state.replica(self.me), is_alone)
+    }
+
+    /// A leadership transfer takes three round trips, each shorter than an election timeout. The
+    /// upper limit is below the ten seconds after which `quorate cluster` kills a node.
+    fn leaves_within(&self) -> Duration {
+        (self.settings.election.saturating_mul(3))
+            .clamp(Duration::from_secs(1), Duration::from_secs(8))
     }
 
     fn inspect(&mut self, inspection: Inspection<'_, P>) {

@@ -39,7 +39,7 @@ impl KeyValueSettings {
 
 impl From<&KeyValueSettings> for LogTimeouts {
     fn from(settings: &KeyValueSettings) -> Self {
-        let mut timeouts = Self::default();
+        let mut timeouts = Self::default().deployed();
         (timeouts.heartbeat, timeouts.election) = (settings.heartbeat, settings.election);
         timeouts
     }

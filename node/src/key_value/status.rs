@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::Index;
+use quorate::timing::LATENCY_MAX;
 
 use super::{KeyValueSettings, Replica, Role, Status};
 use crate::environment::Tunable;
@@ -77,7 +78,9 @@ impl Observations {
                 let servers = (0..).map(ProcessId).zip(matched);
                 let others = servers.filter(|(server, _)| *server != me);
                 let silence = settings.heartbeat * (u32::from(leader.unanswered) + 1);
-                let role = match leader.unanswered == 0 || silence <= settings.election {
+                // Followers with slow disks respond only once in each sync.
+                let tolerated = settings.election.max(LATENCY_MAX + settings.heartbeat);
+                let role = match silence <= tolerated {
                     true => Role::Leader,
                     false => Role::LeaderWithoutQuorum,
                 };

@@ -98,15 +98,15 @@ impl Transfers {
 
     /// Prepares for shutdown, and returns whether the node may stop now. A leader first tries to
     /// transfer leadership, and keeps running until it can redirect clients to the new leader.
-    pub(super) fn leave(&mut self, state: &Replica<'_>) -> bool {
-        let Some(leader) = &state.leadership else {
-            return self.departure == Departure::None || state.leader.is_some();
-        };
+    /// `is_alone` means that no other voter is connected.
+    pub(super) fn leave(&mut self, state: &Replica<'_>, is_alone: bool) -> bool {
+        if state.leadership.is_none() {
+            return self.departure == Departure::None || state.leader.is_some() || is_alone;
+        }
         if self.departure == Departure::None {
             self.departure = Departure::HandsOver;
             self.requested.push(None);
         }
-        let is_alone = (leader.transfer).is_some_and(|it| it.to.is_none() && it.heartbeats > 1);
         is_alone || self.departure == Departure::Alone
     }
 }

@@ -8,6 +8,7 @@ use crate::backoff::{Backoff, has_time};
 use crate::compiled::Compiled;
 use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::atomic_commit::{COORDINATOR, Decision};
@@ -144,6 +145,11 @@ impl Client {
             Ok(other) => Err(unexpected(&other)),
             Err(why) => Err(CallError::not_done(why)),
         }
+    }
+
+    /// The delay of a node's disk, if the node reported one with its latest [status](Self::status).
+    pub fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
+        self.calls.disk_delay(node)
     }
 }
 

@@ -12,6 +12,7 @@ use crate::backoff::{Backoff, Clue, Failures, has_time};
 use crate::compiled::Compiled;
 use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
@@ -101,6 +102,11 @@ impl Client {
             Ok(other) => Err(unexpected(&other)),
             Err(why) => Err(CallError::not_done(why)),
         }
+    }
+
+    /// The delay of a node's disk, if the node reported one with its latest [status](Self::status).
+    pub fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
+        self.calls.disk_delay(node)
     }
 
     /// Tries the nodes in turn. Requests are idempotent, because a register is written only once.

@@ -8,6 +8,7 @@ use super::{Answer, NAME_MAX, Objects, Operation, Status, VALUE_MAX};
 use crate::backoff::{Backoff, has_time};
 use crate::environment::deadline_in;
 use crate::pending::{DISK_NEARLY_FULL, FULL};
+use crate::storage::DiskDelay;
 use crate::tls::Tls;
 use crate::transport::{Address, CallError, Calls, NoAnswer};
 use quorate::protocol::ProcessId;
@@ -102,6 +103,11 @@ impl<O: Objects> Client<O> {
             Ok(other) => Err(CallError::senseless(&other)),
             Err(why) => Err(CallError::not_done(why)),
         }
+    }
+
+    /// The delay of a node's disk, if the node reported one with its latest [status](Self::status).
+    pub fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
+        self.calls.disk_delay(node)
     }
 
     /// Connects to the client's node, and waits until it answers a status request.

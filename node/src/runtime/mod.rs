@@ -166,8 +166,13 @@ pub trait Service<P: Protocol>: Send + 'static {
     }
 
     /// Returns whether the service is ready to stop. Called in each iteration of the event loop
-    /// during shutdown. After one second, the node stops regardless.
+    /// during shutdown. After [`Service::leaves_within`], the node stops regardless.
     fn leave(&mut self, state: &P::State) -> bool;
+
+    /// The time that the service is given to finish its work at shutdown.
+    fn leaves_within(&self) -> Duration {
+        Duration::from_secs(1)
+    }
 
     /// The duration of a timer that is being set. The service adds any randomisation that the
     /// protocol needs.

@@ -12,14 +12,17 @@ use super::surroundings::{Network, Surroundings};
 use super::wakeups::{Finished, Wakeups, Written};
 use super::{Error, Inspection, Node, NodeSettings, Process, Readiness, Service};
 use crate::environment::{Levels, Listener, Milestone, Tunable, elapsed, now, reach};
-use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall, Writer};
+use crate::storage::{
+    self, Batch, Blob, BlobId, Blobs, DiskDelay, DiskSpace, Refused, Stall, Writer,
+};
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
 
 /// The capacity of the writer's queue. Each iteration of the event loop adds at most one batch.
 const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
-/// The time that a service is given to finish its work at shutdown.
-const LEAVES_WITHIN: Duration = Duration::from_secs(1);
+/// How long lazy records wait for a forced one if the disk is slow. A sync of their own would delay
+/// the next forced record, and a follower that is silent for two syncs can fail CheckQuorum.
+const LAZY_MAX_IF_SLOW: Duration = Duration::from_secs(5);
 
 /// Recovers a node's process from its store, and runs the event loop until the node is stopped.
 pub(super) async fn run<P: Protocol, S: Service<P>>(
@@ -55,6 +58,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
     };
     let wire = node.service.wire();
     checks.features = wire.features.clone();
+    checks.stall = node.store.stall();
     let keep_alive = wire.keep_alive;
     let transport = Transport::start_with(
         &node.hello,
@@ -105,7 +109,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         batch_records: 0,
         batches: 0,
         writer_bytes: 0,
-        lazy_since: None,
+        lazy_due: None,
         log_bytes,
         log_bytes_max: node.settings.log_bytes_max.max(2 * fewest),
         settings: node.settings,
@@ -137,8 +141,8 @@ struct Turns<P: Protocol, S> {
     batches: u64,
     /// The number of bytes that have been passed to the writer but are not durable yet.
     writer_bytes: usize,
-    /// The time at which the oldest unwritten lazy record was buffered.
-    lazy_since: Option<Instant>,
+    /// The time at which the oldest unwritten lazy record must be written.
+    lazy_due: Option<Instant>,
     /// Bytes written since the log was last replaced.
     log_bytes: usize,
     log_bytes_max: usize,
@@ -179,8 +183,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             asked.extend(std::iter::from_fn(|| requests.try_recv().ok()).take(room));
 
             if wakeups.is_stopping() {
-                let by = *leaves_by.get_or_insert_with(|| now() + LEAVES_WITHIN);
                 let service = &mut self.surroundings.service;
+                let by = *leaves_by.get_or_insert_with(|| now() + service.leaves_within());
                 if service.leave(self.process.state()) || by <= now() {
                     break;
                 }
@@ -221,7 +225,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 } => {
                     self.writer_bytes -= bytes;
                     self.space.on_written(bytes);
-                    self.stall.set((number + 1 < self.batches).then_some(now));
+                    if number + 1 == self.batches {
+                        self.stall.end();
+                    }
                     self.metrics.sync_seconds.record(now - since);
                     self.on_batch(number);
                     if records > 0 {
@@ -337,9 +343,8 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// The earliest time at which a timer expires, lazy records must be written, or deferred
     /// messages must be sent.
     fn next_alarm(&self) -> Option<Instant> {
-        let write = self.lazy_since.map(|since| since + self.settings.lazy_max);
         let send = self.surroundings.network.next_due();
-        [self.process.next_timer(), write, send]
+        [self.process.next_timer(), self.lazy_due, send]
             .into_iter()
             .flatten()
             .min()
@@ -348,15 +353,20 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// Whether the buffered records must be written now: one of them is forced, an effect is
     /// waiting for one, or the oldest has been buffered for `lazy_max`.
     fn is_time_to_write(&mut self) -> bool {
-        let is_time = self.process.is_log_awaited()
-            || self
-                .lazy_since
-                .is_some_and(|since| elapsed(since) >= self.settings.lazy_max);
-        self.lazy_since = match self.process.has_more() && !is_time {
-            true => self.lazy_since.or_else(|| Some(now())),
+        let is_time =
+            self.process.is_log_awaited() || self.lazy_due.is_some_and(|due| due <= now());
+        self.lazy_due = match self.process.has_more() && !is_time {
+            true => self.lazy_due.or_else(|| Some(now() + self.lazy_max())),
             false => None,
         };
         is_time
+    }
+
+    fn lazy_max(&self) -> Duration {
+        match self.stall.delay() {
+            Some(DiskDelay::Slow(_)) => self.settings.lazy_max.max(LAZY_MAX_IF_SLOW),
+            _ => self.settings.lazy_max,
+        }
     }
 
     /// Passes a non-empty batch to the writer, once the blobs that it refers to are durable.
@@ -377,9 +387,9 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
                 // Sending fails only if the node has stopped.
                 let _ = to_written.send(result.map(|()| finished));
             };
+            self.stall.begin();
             match self.writer.write(batch, done) {
                 Ok(()) => {
-                    self.stall.begin();
                     self.metrics.records.record(records as f64);
                     self.batch_records = 0;
                     self.batches += 1;

@@ -4,19 +4,29 @@ use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use redb::{Database, WriteTransaction};
 
-use super::Error;
 use super::entry::Entry;
 use super::log::Log;
 use super::tables::{self, FORMAT_KEY, FORMAT_WITH_ROSTER};
+use super::{Error, Stall};
 
 #[derive(Debug)]
 pub(super) struct Engine {
     pub(super) database: Database,
     /// The log file, or `None` in formats 2 and 3.
     pub(super) log: Option<Log>,
+    pub(super) stall: Stall,
 }
 
 impl Engine {
+    pub(super) fn new(database: Database, log: Option<Log>) -> Self {
+        let stall = Stall::default();
+        Self {
+            database,
+            log,
+            stall,
+        }
+    }
+
     /// Makes the entries of a batch durable.
     pub(super) fn write(&self, entries: Vec<Entry>) -> Result<(), Error> {
         if let Some(log) = &self.log {

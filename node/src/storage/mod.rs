@@ -118,6 +118,7 @@ pub use record::VERSION;
 pub use redb::StorageBackend as Disk;
 pub use settings::FixedSettings;
 pub use space::{DiskSpace, free_bytes};
+pub use stall::DiskDelay;
 pub(crate) use stall::Stall;
 pub use writer::{Refused, Writer};
 
@@ -183,6 +184,10 @@ pub struct Store {
 }
 
 impl Store {
+    pub(crate) fn stall(&self) -> Stall {
+        shared(&self.engine).stall.clone()
+    }
+
     fn check_writable(&self) -> Result<(), Error> {
         match self.is_read_only {
             true => Err(Error::ReadOnly),
@@ -328,6 +333,7 @@ impl Store {
         let deletes = (batch.0.iter()).any(|(_, write)| matches!(write, Write::Replace(_)));
         let engine = shared(&self.engine);
         engine.write(self.numbering.entries(batch))?;
+        engine.stall.on_sync();
         match deletes {
             true => blobs::delete_replaced_now(&engine),
             false => Ok(()),

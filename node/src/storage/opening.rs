@@ -101,7 +101,7 @@ impl Store {
             tables::set_aside(&database, room)?;
         }
         let format = log.as_ref().map_or(FORMAT, |_| FORMAT_WITH_LOG);
-        let engine = Engine { database, log };
+        let engine = Engine::new(database, log);
         engine.save(|transaction| {
             tables::put_number(transaction, FORMAT_KEY, format)?;
             tables::put(transaction, IDENTITY_KEY, identity)?;
@@ -237,7 +237,7 @@ impl Store {
             FORMAT_WITH_LOG => Some(Log::open(log()?, &database, integrity.clone())?),
             _ => None,
         };
-        Self::of(Engine { database, log }, integrity)
+        Self::of(Engine::new(database, log), integrity)
     }
 
     /// Builds a store by scanning its records, to find the end of each log and the blobs in use.

@@ -21,6 +21,7 @@ use super::{
 use crate::backoff::{Clue, Wait};
 use crate::compatibility::{DENIAL, DENIED, WRONG_STORE};
 use crate::environment::{elapsed, now, roster_rules, spawn_until, timeout_at};
+use crate::storage::DiskDelay;
 use crate::tls::{ClientRole, Principal, Tls};
 use quorate::protocol::ProcessId;
 use quorate::roster::Disks;
@@ -237,6 +238,7 @@ pub struct Calls<A> {
     /// The known ids (incarnations) of the founding nodes' disks. A node that reports different ids
     /// belongs to another cluster.
     disks: Mutex<Disks>,
+    disk_delays: Mutex<HashMap<ProcessId, Option<DiskDelay>>>,
     settings: TransportSettings,
     tls: Option<Tls>,
     connections: Mutex<HashMap<ProcessId, Arc<Calling<A>>>>,
@@ -254,6 +256,7 @@ pub(crate) struct Calling<A> {
     pub(crate) has_rosters: bool,
     /// The disk ids that the node reported in its hello message. They identify its cluster.
     disks: Disks,
+    disk_delay: Option<DiskDelay>,
     outbox: Arc<Outbox>,
     numbers: AtomicU64,
     /// The pending requests by number; `None` once the connection has ended.
@@ -285,6 +288,7 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
             nodes: nodes.into_iter().map(Into::into).collect(),
             learned: Mutex::default(),
             disks: Mutex::default(),
+            disk_delays: Mutex::default(),
             dialling: Mutex::default(),
             settings: TransportSettings::default(),
             tls: None,
@@ -325,20 +329,33 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
 
     /// Returns a connection to `node`. Client requests share one connection, but each operator
     /// request opens its own.
+    ///
+    /// A new connection takes up to three round trips, so it gets half as long again as a response.
+    /// The time that it has taken is added to `wait`.
     pub(crate) async fn connection(
         &self,
         speaker: Speaker,
         node: ProcessId,
-        deadline: Instant,
+        wait: &mut Wait,
     ) -> Result<Arc<Calling<A>>, NoAnswer> {
-        let connection = match self.known(node) {
-            _ if speaker != Speaker::Client => {
-                connected(deadline, self.dial(node, speaker)).await?
-            }
-            Some(connection) => connection,
-            None => connected(deadline, self.connect(node)).await?,
+        if let Some(connection) = self.known(node).filter(|_| speaker == Speaker::Client) {
+            return self.trusted(node, connection);
+        }
+        let began = now();
+        let until = wait.extended(wait.until.saturating_duration_since(began.into()) / 2);
+        let connection = match speaker {
+            Speaker::Client => connected(until, self.connect(node)).await,
+            _ => connected(until, self.dial(node, speaker)).await,
         };
+        wait.until = wait.extended(elapsed(began));
+        let connection = connection?;
+        lock(&self.disk_delays).insert(node, connection.disk_delay);
         self.trusted(node, connection)
+    }
+
+    /// The delay of a node's disk, as the node reported it on the latest new connection.
+    pub(crate) fn disk_delay(&self, node: ProcessId) -> Option<DiskDelay> {
+        *lock(&self.disk_delays).get(&node)?
     }
 
     /// Opens an operator connection to a node at an explicit address.
@@ -382,9 +399,9 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         &self,
         node: ProcessId,
         query: impl Serialize,
-        wait: Wait,
+        mut wait: Wait,
     ) -> Result<A, NoAnswer> {
-        let connection = self.connection(Speaker::Client, node, wait.until).await?;
+        let connection = self.connection(Speaker::Client, node, &mut wait).await?;
         connection.ask(query, wait).await
     }
 
@@ -401,7 +418,9 @@ impl<A: DeserializeOwned + Send + 'static> Calls<A> {
         query: impl Serialize,
         deadline: Instant,
     ) -> Result<A, NoAnswer> {
-        let connection = self.connection(Speaker::Operator, node, deadline).await?;
+        let connection = self
+            .connection(Speaker::Operator, node, &mut deadline.into())
+            .await?;
         connection.ask(query, deadline.into()).await
     }
 
@@ -561,6 +580,7 @@ impl<A: DeserializeOwned + Send + 'static> Calling<A> {
         spawn_until(stop.clone(), Box::pin(exchange));
         Self {
             has_rosters: hello.has_rosters(),
+            disk_delay: hello.disk_delay(),
             disks: hello.disks,
             outbox,
             numbers: AtomicU64::new(0),
@@ -578,7 +598,7 @@ async fn hand_out<A: DeserializeOwned>(
     waiting: &Mutex<Option<PendingCalls<A>>>,
     progress: &Mutex<Option<Instant>>,
 ) -> Error {
-    let on_progress = |_: &[u8]| *lock(progress) = Some(now().into());
+    let on_progress = |_: &[u8], _| *lock(progress) = Some(now().into());
     loop {
         let response = match receiver.next_with(decode_response, &on_progress).await {
             Ok(Some(response)) => response,

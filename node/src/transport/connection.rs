@@ -27,8 +27,9 @@ const LONG: usize = 1 << 10;
 /// The minimum time between two progress reports. It is well below any election timeout.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A callback that runs periodically while a long frame arrives, with the bytes received so far.
-pub(super) type OnProgress<'a> = dyn Fn(&[u8]) + Sync + 'a;
+/// A callback that runs periodically while a long frame arrives, with the bytes received so far and
+/// the time that they have taken.
+pub(super) type OnProgress<'a> = dyn Fn(&[u8], Duration) + Sync + 'a;
 
 /// A frame received from a peer.
 pub(super) enum Frame<'a> {
@@ -180,7 +181,7 @@ impl Connection {
         self.sender.offer().await?;
         match within(
             settings.hello_timeout,
-            self.receiver.peer_frame(true, &|_| ()),
+            self.receiver.peer_frame(true, &|_, _| ()),
         )
         .await?
         {
@@ -240,7 +241,7 @@ impl Receiver {
     /// If the frame is malformed or too long, or the connection breaks. The receiver must not be
     /// used afterwards.
     pub async fn next<T: DeserializeOwned>(&mut self) -> Result<Option<T>, Error> {
-        self.next_with(frame::decode, &|_| ()).await
+        self.next_with(frame::decode, &|_, _| ()).await
     }
 
     pub(super) async fn next_with<T>(
@@ -262,7 +263,7 @@ impl Receiver {
             Some(greeting) => frame::decode(greeting).map(Opening::Greeting),
             None => Ok(Opening::Message(frame.to_vec())),
         };
-        self.next_with(decode, &|_| ()).await
+        self.next_with(decode, &|_, _| ()).await
     }
 
     /// Reads a client's next request. Two rules apply to a request of more than `FREE` bytes:
@@ -278,11 +279,11 @@ impl Receiver {
             return Ok(None);
         };
         if length <= FREE.get() {
-            return Ok(Some(Cow::Borrowed(self.body(length, &|_| ()).await?)));
+            return Ok(Some(Cow::Borrowed(self.body(length, &|_, _| ()).await?)));
         }
         let mut long = Vec::new();
         let grows = |from, to| client.resize(from, to);
-        let body = read_body(&mut self.stream, &mut long, length, grows, &|_| ());
+        let body = read_body(&mut self.stream, &mut long, length, grows, &|_, _| ());
         within(time.saturating_add(transmission(length)), body).await?;
         Ok(Some(Cow::Owned(long)))
     }
@@ -291,7 +292,7 @@ impl Receiver {
         let Some(length) = self.length().await? else {
             return Ok(None);
         };
-        self.body(length, &|_| ()).await.map(Some)
+        self.body(length, &|_, _| ()).await.map(Some)
     }
 
     /// The next message or control frame, or `None` at the end of the stream.
@@ -362,7 +363,7 @@ async fn read_body(
     grows: impl Fn(usize, usize),
     on_progress: &OnProgress<'_>,
 ) -> Result<(), Error> {
-    let mut reported = None;
+    let mut times = None;
     frame.clear();
     let mut body = stream.take(length as u64);
     while frame.len() < length {
@@ -377,9 +378,10 @@ async fn read_body(
         }
         if length > LONG && frame.len() < length {
             let now = now();
-            if now >= *reported.get_or_insert(now) + PROGRESS_INTERVAL {
-                reported = Some(now);
-                on_progress(frame);
+            let (began, reported) = times.get_or_insert((now, now));
+            if now >= *reported + PROGRESS_INTERVAL {
+                *reported = now;
+                on_progress(frame, now - *began);
             }
         }
     }

@@ -1,10 +1,13 @@
 //! The hello: the first frame in each direction, which identifies its sender.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Error, frame};
-use crate::compatibility::{HAS_ROSTERS, NAME, VERSION};
+use crate::compatibility::{HAS_ROSTERS, NAME, SHRINKING, SLOW_DISK, VERSION};
 use crate::environment::roster_rules;
+use crate::storage::DiskDelay;
 use quorate::protocol::ProcessId;
 use quorate::roster::{Disks, Incarnation};
 
@@ -104,6 +107,29 @@ impl Hello {
 
     pub(super) fn has_rosters(&self) -> bool {
         self.disks.contains_key(&HAS_ROSTERS)
+    }
+
+    pub(super) fn with_disk_delay(mut self, delay: Option<DiskDelay>) -> Self {
+        let (id, time) = match delay {
+            Some(DiskDelay::Slow(time)) => (SLOW_DISK, time),
+            Some(DiskDelay::Shrinking(time)) => (SHRINKING, time),
+            None => return self,
+        };
+        self.disks
+            .insert(id, Incarnation::new(time.as_millis().to_string()));
+        self
+    }
+
+    pub(super) fn disk_delay(&self) -> Option<DiskDelay> {
+        let time = |id| {
+            self.disks
+                .get(&id)?
+                .name()
+                .parse()
+                .ok()
+                .map(Duration::from_millis)
+        };
+        (time(SHRINKING).map(DiskDelay::Shrinking)).or(time(SLOW_DISK).map(DiskDelay::Slow))
     }
 
     /// The cluster size that `disks` implies. `None` unless a running node sent a non-empty map.

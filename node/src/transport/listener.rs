@@ -30,6 +30,7 @@ use crate::environment::{
 };
 use crate::tls::Principal;
 use quorate::protocol::ProcessId;
+use quorate::timing::transmission;
 
 /// The pause after a failed `accept` or `bind`, for example for lack of file descriptors.
 const AFTER_REFUSAL: Duration = Duration::from_millis(100);
@@ -44,6 +45,13 @@ pub(super) const OPERATORS_MAX: Tunable = Tunable::new("connections of operators
 const HANDSHAKE_BATCH: Tunable = Tunable::new("handshakes in a batch", 1, 4);
 /// One TLS identity may hold at most `1 / SHARES` of the connection slots for clients, rounded up.
 const SHARES: usize = 4;
+
+/// Whether a message that is still arriving keeps its sender alive. It needs half the slowest
+/// supported rate, after one second for TCP's slow start. A slower leader would block a majority
+/// that could serve without it.
+fn is_fast_enough(bytes: usize, time: Duration) -> bool {
+    time <= Duration::from_secs(1) + 2 * transmission(bytes)
+}
 
 /// Binds a listener. The address must be [local](Address::is_local), unless `allows_remote` is set.
 ///
@@ -262,7 +270,9 @@ impl Reception {
                     let seconds = time.as_secs();
                     return Err(Error::HungDisk { seconds });
                 }
-                Ok(self.hello_to_client())
+                let delay =
+                    (self.checks.stall.delay()).filter(|_| found.speaker == Speaker::Operator);
+                Ok(self.hello_to_client().with_disk_delay(delay))
             }
         };
         let check = |found: &Hello, principal: Option<&Principal>| {
@@ -408,8 +418,8 @@ impl Reception {
     ) -> Result<(), Error> {
         // Deliver keep-alives only while the outbound connection is open too. Arriving bytes do not
         // prove that the peer is alive: a kernel keeps sending a dead process's buffered data.
-        let on_progress = |head: &[u8]| {
-            if self.outboxes[&from].is_open() {
+        let on_progress = |head: &[u8], time: Duration| {
+            if self.outboxes[&from].is_open() && is_fast_enough(head.len(), time) {
                 self.inboxes.deliver_keep_alive(from, head);
             }
         };

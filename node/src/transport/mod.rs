@@ -37,7 +37,7 @@
 //! - A partly received message shows that its sender is active. While a long Raft or Multi-Paxos
 //!   message is arriving, the transport delivers a short *keep-alive* message every 20 ms. The
 //!   keep-alive is derived from the long message's first bytes. It is delivered only while the
-//!   outbound connection to the sender is open.
+//!   outbound connection to the sender is open, and the message arrives at 100 KB/s or more.
 //! - Raft and Multi-Paxos resend the chunks of a snapshot only after a probe shows that they were
 //!   lost.
 //! - The other built-in services rely on the transport to [drop
@@ -134,7 +134,7 @@ pub struct TransportSettings {
     pub idle_max: Duration,
     /// The timeout for connecting and exchanging [`Hello`]s.
     pub hello_timeout: Duration,
-    /// How long sent data may stay unacknowledged before the connection is closed.
+    /// How long sent data may stay unacknowledged before the dialling side closes the connection.
     pub stall_timeout: Duration,
     /// The initial delay before redialling a peer. It doubles after each failure, and has jitter.
     pub redial_min: Duration,

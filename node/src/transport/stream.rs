@@ -12,7 +12,7 @@ use tokio::net::TcpStream;
 
 use super::hello::{Answer, first};
 use super::{Address, Error, TransportSettings};
-use crate::environment::{Halves, Reader, Stream, Writer, connect_tcp, simulator};
+use crate::environment::{Halves, Reader, Stream, Writer, connect_tcp, look_up, simulator};
 use crate::tls::{Authenticated, Mode, Tls, linger};
 
 /// The other side's certificate, or `None` for plain text.
@@ -29,8 +29,13 @@ pub(super) async fn dial(
             None,
         ));
     }
-    let stream = connect_tcp(address).await?;
+    let stream = connect_tcp(&look_up(address).await?).await?;
     configure(&stream, settings)?;
+    // Close a stalled connection, so that it is dialled again. TCP doubles its timeout with each
+    // retransmission, so the old connection would recover slowly from a long partition. Listeners
+    // omit this option, because it also disconnects a live client that delays reading.
+    #[cfg(target_os = "linux")]
+    SockRef::from(&stream).set_tcp_user_timeout(Some(settings.stall_timeout))?;
     match tls.filter(|tls| tls.mode() != Mode::Accept) {
         Some(tls) => {
             let (stream, node) = tls.connect(stream).await?;
@@ -99,12 +104,8 @@ fn configure(stream: &TcpStream, settings: &TransportSettings) -> Result<(), Err
     let silence = settings.stall_timeout.max(Duration::from_secs(1));
     let keepalive = TcpKeepalive::new()
         .with_time(silence)
-        .with_interval(silence);
-    let socket = SockRef::from(stream);
-    socket.set_tcp_keepalive(&keepalive)?;
-    // Close a stalled connection, so that it is dialled again. TCP doubles its timeout with each
-    // retransmission, so the old connection would recover slowly from a long partition.
-    #[cfg(target_os = "linux")]
-    socket.set_tcp_user_timeout(Some(settings.stall_timeout))?;
+        .with_interval(silence)
+        .with_retries(2);
+    SockRef::from(stream).set_tcp_keepalive(&keepalive)?;
     Ok(())
 }

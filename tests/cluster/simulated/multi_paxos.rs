@@ -11,7 +11,7 @@ use quorate_simulation::harness::{self, Defects};
 use quorate_simulation::{Outcome, Plan, Protocol};
 
 use super::search::first_seed;
-use crate::node::{Bug, creating_store, prepare};
+use crate::node::{Bug, ForgetsResponses, creating_store, prepare};
 
 const PLANTED: [(Bug, Violation); 12] = [
     (Bug::TellsBeforeItIsDurable, LostWrite),
@@ -53,8 +53,48 @@ impl Rules for SupportsAnyCandidate {
     }
 }
 
-/// The rules without which a cluster stalls on slow links, and a part of the evidence.
-const REVERTED: [(&str, &dyn Rules, Violation, &str); 2] = [
+impl Rules for ForgetsResponses {
+    fn forgets_responses(&self, _: bool) -> bool {
+        true
+    }
+}
+
+struct DownloadsOwnVotes;
+
+impl Rules for DownloadsOwnVotes {
+    fn vouches_for(&self, _: u64, _: u64) -> bool {
+        false
+    }
+}
+
+struct ForcesEverySnapshot;
+
+impl Rules for ForcesEverySnapshot {
+    fn forces_snapshot(&self, _: bool) -> bool {
+        true
+    }
+}
+
+/// The rules without which a cluster stalls on slow links or disks, and a part of the evidence.
+const REVERTED: [(&str, &dyn Rules, Violation, &str); 5] = [
+    (
+        "ForgetsResponses",
+        &ForgetsResponses,
+        DeposedLeader,
+        "a steady load",
+    ),
+    (
+        "ForcesEverySnapshot",
+        &ForcesEverySnapshot,
+        DeposedLeader,
+        "a steady load",
+    ),
+    (
+        "DownloadsOwnVotes",
+        &DownloadsOwnVotes,
+        ExcessTraffic,
+        "the restarted nodes",
+    ),
     (
         "SharesNoVotes",
         &SharesNoVotes,

@@ -38,10 +38,29 @@ const REVERTED: [(&str, &dyn Rules, Violation); 4] = [
     ("BindsListedAddress", &BindsListedAddress, LaggingFollower),
 ];
 
+/// The bugs that need distant peers or slow disks, and a part of the evidence.
+const WITH_LATENCY: [(Bug, Violation, &str); 3] = [
+    (Bug::ForgetsResponses, DeposedLeader, "a steady load"),
+    (Bug::NeverDefers, Late, "the median of the failovers"),
+    (Bug::NeverBacksOff, Unavailable, "a write by a majority"),
+];
+
 type Change = fn(&mut Site, &mut MemberSettings);
 
 /// Nodes that behave as if they had other settings than those from which the bounds follow.
-const MISCONFIGURED: [(&str, Change, Violation, &str); 5] = [
+const MISCONFIGURED: [(&str, Change, Violation, &str); 7] = [
+    (
+        "KeepsAllHandshakes",
+        |site, _| site.settings.transport.greetings_max = 1 << 20,
+        Leak,
+        " keeps ",
+    ),
+    (
+        "UnlimitedClientMemory",
+        |site, _| site.settings.transport.clients_bytes_max = 1 << 30,
+        Leak,
+        "the memory budget",
+    ),
     (
         "UnlimitedRedialPause",
         |site, _| {
@@ -135,8 +154,16 @@ pub fn trials() -> Vec<Trial> {
             outcome
         })
     });
+    let with_latency = WITH_LATENCY.map(|(bug, expected, text)| {
+        trial(&format!("{bug:?}"), expected, move |plan| {
+            let mut outcome = run_with_bug(plan, bug);
+            outcome.violations.retain(|_, why| why.contains(text));
+            outcome
+        })
+    });
     planted
         .into_iter()
+        .chain(with_latency)
         .chain(reverted)
         .chain(misconfigured)
         .collect()

@@ -193,9 +193,12 @@ fn a_leader_refuses_a_stale_change_an_unknown_id_and_a_change_in_a_batch() {
     servers.cluster.settle();
     let latest = servers.members(0).latest;
     let unknown = latest.change_to(set(&[0, 1, IDS as u16])).unwrap();
-    for proposed in [stale, unknown] {
+    for (proposed, expected) in [
+        (stale, Refusal::Full),
+        (unknown, Refusal::TooMuch { max: 0 }),
+    ] {
         let refusal = servers.propose(0, OrMembership::Membership(proposed));
-        assert_eq!(refusal, Some(Refusal::Full));
+        assert_eq!(refusal, Some(expected));
     }
     let valid = OrMembership::Membership(latest.change_to(set(&[0])).unwrap());
     let batch = Request::Propose(vec![proposal(OrMembership::Machine(1)), proposal(valid)]);

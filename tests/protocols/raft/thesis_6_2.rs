@@ -133,3 +133,14 @@ fn who_has_stepped_down_votes_for_another_and_does_not_lead_the_term_again() {
     let (term, granted) = (2, true);
     assert_eq!(sent(&effects), [(TWO, Message::Vote { term, granted })]);
 }
+
+#[test]
+fn responses_in_different_heartbeat_intervals_add_up_to_a_quorum() {
+    let mut cluster = led(5);
+    for follower in [TWO, THREE].repeat(2 * HEARTBEATS) {
+        cluster.beat(ONE);
+        cluster.settle_among(&[ONE, follower]);
+        cluster.lose_all();
+        assert!(cluster.leads(ONE));
+    }
+}

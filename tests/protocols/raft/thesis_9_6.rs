@@ -167,3 +167,36 @@ fn a_server_that_is_ahead_of_its_leader_does_not_stay_apart() {
     assert!(cluster.leads(ONE));
     assert_eq!(cluster.follower(THREE).leader, Some(ONE));
 }
+
+fn deployed() -> Cluster {
+    let raft = Raft::new(3, Limits::default()).unwrap();
+    Cluster::of(
+        raft.deployed(&Default::default()),
+        vec![Durable::default(); 3],
+    )
+}
+
+#[test]
+fn of_simultaneous_pre_candidates_only_the_best_campaigns() {
+    let mut cluster = deployed();
+    for server in [THREE, TWO, ONE] {
+        cluster.campaign(server);
+    }
+    cluster.settle();
+    assert!(cluster.leads(ONE));
+}
+
+#[test]
+fn a_better_rival_that_receives_nothing_delays_an_election_by_one_timeout() {
+    let mut cluster = deployed();
+    cluster.campaign(TWO);
+    for is_first in [true, false] {
+        cluster.campaign(ONE);
+        assert_eq!(sets(&cluster.deliver(ONE, TWO), Timer::Election), is_first);
+        cluster.settle_among(&[TWO, THREE]);
+        assert_eq!(cluster.state(TWO).term, 0);
+    }
+    cluster.campaign(TWO);
+    cluster.settle_among(&[TWO, THREE]);
+    assert!(cluster.leads(TWO));
+}

@@ -4,7 +4,9 @@ use quorate::multi_paxos::{Ballot, Durable, Log, Message, MultiPaxos, Slot};
 use quorate::protocol::{DiskState, Effect, Input, Protocol};
 use quorate::replicated_log::Register;
 
-use super::{Step, current, current_from, has_run, has_value, indexed, leader, old_log};
+use super::{
+    Step, backed_from, current, current_from, has_run, has_value, indexed, leader, old_log,
+};
 
 pub(super) fn reports_its_votes(step: &Step<'_>) -> bool {
     let log = &step.after.log;
@@ -19,7 +21,7 @@ pub(super) fn reports_its_votes(step: &Step<'_>) -> bool {
             Some(Message::Prepare { after: known, .. }) => after == known,
             Some(Message::PrepareHolding { held, .. }) => {
                 (held.after..=held.through).contains(after)
-                    && has_run(log, held.after, *after, held.ballot)
+                    && has_run(log, backed_from(step.after, held), *after, held.ballot)
             }
             _ => false,
         };
@@ -121,7 +123,11 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    are_backed && (forced.promised, &forced.snapshot) == (after.promised, &after.snapshot)
+    // A server's own snapshot may be lazy once the ballot has a leader, because no candidate fetches it.
+    let may_be_lazy =
+        matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
+    let stored = if may_be_lazy { &written } else { &forced };
+    are_backed && (forced.promised, &stored.snapshot) == (after.promised, &after.snapshot)
 }
 
 fn is_backed(message: &Message<Register>, disk: &Durable<Register>) -> bool {

@@ -7,8 +7,8 @@ use quorate::protocol::{NUMBER_MAX, ProcessId};
 use quorate::replicated_log::{Output, Register};
 
 use super::{
-    Step, candidate, current, current_from, has_run, in_ballot, indexed, is_quorum, leader,
-    responses,
+    Step, backed_from, candidate, current, current_from, has_run, in_ballot, indexed, is_quorum,
+    leader, responses,
 };
 
 /// What a candidate knows of one server's promise.
@@ -76,7 +76,7 @@ pub(super) fn names_its_votes(step: &Step<'_>) -> bool {
             *after == NUMBER_MAX || *after <= state.commit.max(reported(step, to).received)
         }
         Message::Learn { chosen, .. } => {
-            let after = chosen.after.max(log.begin());
+            let after = backed_from(state, chosen).max(log.begin());
             chosen.through <= state.commit && has_run(log, after, chosen.through, chosen.ballot)
         }
         _ => true,

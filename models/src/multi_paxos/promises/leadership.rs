@@ -4,7 +4,7 @@ use quorate::multi_paxos::{Ballot, Message, Role};
 use quorate::protocol::{Effect, Input, ProcessId};
 use quorate::replicated_log::Timer;
 
-use super::{Step, candidate, current, in_ballot, leader};
+use super::{Step, backed_from, candidate, current, in_ballot, leader};
 
 pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
     let (before, after) = (step.before, step.after);
@@ -58,7 +58,8 @@ pub(super) fn restarts_election_timer(step: &Step<'_>) -> bool {
 pub(super) fn campaigns_before_it_supports(step: &Step<'_>) -> bool {
     let lacks_snapshot = matches!(
         step.received(),
-        Some((_, Message::RequestPreVoteHolding { held, .. })) if held.after < step.before.log.before()
+        Some((_, Message::RequestPreVoteHolding { held, .. }))
+            if backed_from(step.before, held) < step.before.log.before()
     );
     let supports = (step.sent()).any(|(_, it)| matches!(it, Message::PreVote { .. }));
     !(lacks_snapshot && supports) || step.before.has_failed
@@ -75,4 +76,20 @@ pub(super) fn ignores_late_transfers(step: &Step<'_>) -> bool {
     let promised = step.before.promised;
     !matches!(step.received(), Some((_, Message::TimeoutNow { ballot })) if *ballot < promised)
         || step.after == step.before
+}
+
+pub(super) fn forces_nothing(step: &Step<'_>) -> bool {
+    let stays_leader = leader(step.before).and(leader(step.after)).is_some();
+    !stays_leader
+        || !step
+            .effects
+            .iter()
+            .any(|it| matches!(it, Effect::Persist(_)))
+}
+
+/// The sender of the received message, if that is a response in phase 2 of the promised ballot.
+pub(super) fn responder(step: &Step<'_>) -> Option<ProcessId> {
+    use Message::{Accepted, Missing, Received};
+    let (from, message) = current(step)?;
+    matches!(message, Accepted { .. } | Missing { .. } | Received { .. }).then_some(from)
 }

@@ -4,7 +4,7 @@
 //! step at once, long before two servers disagree.
 
 use quorate::multi_paxos::{
-    Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, State,
+    Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, Span, State,
 };
 use quorate::protocol::{Input, ProcessId};
 use quorate::replicated_log::{self, Entries, Entry, Register};
@@ -12,6 +12,7 @@ use quorate_checker::Claimed;
 
 use super::parameters::Parameters;
 use super::{Model, Paxos, protocol};
+use crate::logs::check_quorum::{KEEPS_LEADER, keeps_leader};
 use crate::presentation::properties;
 use crate::system::promises::{ProtocolStep, promise};
 
@@ -24,7 +25,7 @@ mod snapshots;
 
 properties! {
     BALLOTS = "a message has the promised ballot, and only its owner proposes in it";
-    REPORTS = "a promise reports each vote that the candidate does not share";
+    pub(super) REPORTS = "a promise reports each vote that the candidate does not share";
     pub(super) NAMES = "a server names only votes that it holds";
     COUNTS = "a candidate leads only with the complete promises of a quorum";
     ADOPTS = "a new leader proposes, in each slot, the highest vote that was reported";
@@ -32,7 +33,7 @@ properties! {
     ACCEPTS = "a vote changes only to the proposal of the promised ballot";
     pub(super) KEEPS_VOTES = "no step loses a vote, unless a snapshot covers its slot";
     ACKNOWLEDGES = "an acknowledgement covers only votes of this ballot and chosen slots";
-    FORCES = "a promise, a vote or a snapshot is durable before a message reveals it";
+    pub(super) FORCES = "a promise, a vote or a snapshot is durable before a message reveals it";
     TRACKS = "a leader records only progress that was reported in its ballot";
     COMMITS = "a commit has a quorum of durable votes in one ballot, or the leader's word";
     APPLIES = "a server applies the chosen entries in order, and responds only to those";
@@ -41,6 +42,8 @@ properties! {
     pub(super) RESTARTS_TIMER = "a leader's message restarts the election timer, unless it is rejected";
     pub(super) ASKS = "a leader resends a chunk only after a response, and never at a timeout";
     pub(super) DEFERS = "a server that has a snapshot campaigns before it supports one that lacks it";
+    pub(super) SPARES = "a server offers a span in place of a snapshot of the same votes";
+    pub(super) NEVER_WAITS = "a leader forces no record, so its heartbeats never wait for its disk";
     pub(super) WHOLE_LOG = "the target of a transfer has the whole log";
     pub(super) NO_LATE_TRANSFER = "the transfer of an earlier ballot starts no campaign";
 }
@@ -79,6 +82,15 @@ pub(super) fn add(checked: &mut Claimed<Model>, parameters: &Parameters) {
     if parameters.snapshots > 0 {
         promise(checked, SNAPSHOTS, snapshots::are_whole);
         promise(checked, ASKS, snapshots::asks_before_it_resends);
+        promise(checked, NEVER_WAITS, leadership::forces_nothing);
+    }
+    if parameters.snapshot_spans {
+        promise(checked, SPARES, snapshots::offers_spans);
+    }
+    if let period @ 1.. = parameters.check_quorum {
+        promise(checked, KEEPS_LEADER, move |it| {
+            keeps_leader(it, leadership::responder(it), servers, period)
+        });
     }
     if parameters.snapshots > 0 && parameters.pre_vote {
         promise(checked, DEFERS, leadership::campaigns_before_it_supports);
@@ -157,4 +169,17 @@ fn has_value(log: &Log<u8>, (slot, _, entry): Vote<'_>) -> bool {
 /// Whether the votes behind `after`, up to `through`, are all of this ballot.
 fn has_run(log: &Log<u8>, after: Slot, through: Slot, ballot: Ballot) -> bool {
     (after..through).all(|before| log.ballot(before + 1) == Some(ballot))
+}
+
+/// Whether a span reaches the last vote in the server's snapshot, and has that vote's ballot.
+fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
+    (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
+}
+
+/// The slot after which the server's own votes must back a span. Its snapshot backs the rest.
+fn backed_from(state: &State<Register>, span: &Span) -> Slot {
+    match matches_snapshot(state, span) {
+        true => span.after.max(state.log.before()),
+        false => span.after,
+    }
 }

@@ -4,8 +4,9 @@ use quorate::multi_paxos::Message;
 use quorate::protocol::{Input, ProcessId};
 use quorate::replicated_log::{Chunk, Part, Register, Sending, Snapshot};
 
+use super::candidate::is_elected;
 use super::learner::contents;
-use super::{Step, current, current_from, in_ballot, leader};
+use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
 type Chunks = Vec<Chunk<Register>>;
 
@@ -71,4 +72,25 @@ fn sends_own_chunks(step: &Step<'_>) -> bool {
 pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
     !matches!(step.input, Input::Timeout(_))
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
+}
+
+/// An acceptor sends no snapshot to a candidate that has its votes. A new leader that has compacted
+/// all chosen slots names their votes to its followers.
+pub(super) fn offers_spans(step: &Step<'_>) -> bool {
+    let after = step.after;
+    match current(step) {
+        Some((_, Message::PrepareHolding { held, .. })) if matches_snapshot(after, held) => {
+            (step.sent()).all(|(_, it)| !matches!(it, Message::Compacted { .. }))
+        }
+        _ if is_elected(step)
+            && after
+                .snapshot
+                .iter()
+                .any(|it| it.last.index == after.commit) =>
+        {
+            let inherited = leader(after).and_then(|it| it.inherited);
+            inherited.is_some_and(|span| span.after == 0 && matches_snapshot(after, &span))
+        }
+        _ => true,
+    }
 }

@@ -149,13 +149,15 @@ pub(crate) fn check(arguments: &ClientArguments) -> Result<Exit> {
     let deadline = Instant::now() + arguments.timeout;
     ask(arguments, async |client| {
         loop {
+            let began = Instant::now();
             let nodes = hashes(&client).await;
+            let has_time = Instant::now() + PAUSE + began.elapsed() < deadline;
             let are_all = nodes.values().all(Result::is_ok);
             let index = common(nodes.values().flatten());
             // A node that is down, or lags, may still answer.
             let mut errors = nodes.values().filter_map(|hashes| hashes.as_ref().err());
             let may_change = !errors.any(CallError::is_denied);
-            if (!are_all || index.is_none()) && may_change && Instant::now() + PAUSE < deadline {
+            if (!are_all || index.is_none()) && may_change && has_time {
                 sleep(PAUSE).await;
                 continue;
             }

@@ -5,13 +5,15 @@ use std::rc::Rc;
 use crate::cluster::{Cluster, Running};
 use crate::injection::inject_all;
 use crate::plan::Plan;
-use crate::service::limit_bandwidth;
+use crate::service::impose_climate;
 use crate::workload::{Workload, start_clients};
 use crate::{drills, overload};
 
 mod clients;
+mod connections;
 mod disks;
 mod healing;
+mod latency;
 mod member;
 mod monitor;
 mod multi_paxos;
@@ -27,7 +29,7 @@ pub(crate) use multi_paxos::serve as serve_multi_paxos;
 /// Runs a plan on nodes with this program. Returns `None` if a check has timed out.
 pub async fn scenario(plan: Plan, program: impl Fn(MemberBoot) -> Running + 'static) -> Option<()> {
     let (workload, size) = (Workload::new(&plan), plan.settings.nodes);
-    let _slow = limit_bandwidth(&plan);
+    let _slow = impose_climate(&plan);
     let shared = Rc::<run::Shared>::default();
     let of_nodes = Rc::clone(&shared);
     let cluster = Cluster::start(plan, size, move |boot| {

@@ -12,8 +12,7 @@ use crate::events::Event;
 use crate::injection::{all_peer_links, peer_links};
 use crate::outages::bytes_among;
 use crate::outcome::Violation::{DeposedLeader, ExcessTraffic, LaggingFollower, Late, Unavailable};
-use crate::outcome::{count, counted, violate};
-use crate::protocol::Protocol;
+use crate::outcome::{count, violate};
 use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
 use crate::world::machine::Machine;
@@ -110,8 +109,6 @@ pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
         .await?;
     sleep(run.workload.bounds().request()).await;
     let _slow = network::impose(Throttled(SLOWEST), all_peer_links());
-    let chunks = || counted(Event::SnapshotChunk) + counted(Event::SnapshotInPromise);
-    let earlier_chunks = chunks();
     let (before, began) = (bytes_among(&members, None), clock::time());
     run.cluster
         .nodes()
@@ -125,11 +122,6 @@ pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
     })
     .await;
     sleep(clock::aftermath()).await;
-    // A node whose recorded commit index precedes a peer's snapshot needs that snapshot.
-    let is_multi_paxos = run.cluster.plan.protocol == Protocol::MultiPaxos;
-    if is_multi_paxos && bytes < VALUE_BYTES && chunks() > earlier_chunks {
-        return Some(());
-    }
     let links = (members.len() * (members.len() - 1)) as u32;
     let time = (clock::time() - began + Duration::from_secs(1)) * links;
     check_traffic(

@@ -7,12 +7,13 @@ use quorate_node::transport::CallError;
 
 use super::healing::{has_caught_up, write};
 use super::run::Run;
-use super::{disks, slow_links};
+use super::{connections, disks, latency, slow_links};
 use crate::cluster::until;
 use crate::events::Event;
 use crate::injection::peer_links;
 use crate::outcome::Violation::{DeafLeaderStays, DeposedLeader, LaggingFollower, Unavailable};
 use crate::outcome::{count, violate};
+use crate::protocol::Protocol;
 use crate::service::Service;
 use crate::workload::eventually;
 use crate::world::machine::Machine;
@@ -28,12 +29,18 @@ pub(super) async fn check(run: &Run) -> Option<()> {
     let follower = *followers.first()?;
     let has_bandwidth = settings.percent_lowered == 0;
     let has_low_threshold = settings.raft.snapshot_bytes <= 10_000;
-    match fastrand::u8(..12) {
+    match fastrand::u8(..14) {
+        _ if settings.has_high_latency() => {
+            latency::leaders_are_elected_and_kept(run, &followers).await
+        }
+        12 if run.cluster.plan.protocol == Protocol::Raft => {
+            connections::client_follows_moved_leader(run, leader).await
+        }
+        12 | 13 => connections::excess_is_evicted(run, leader).await,
         0..3 | 10 | 11 if has_bandwidth && followers.len() >= 4 => {
             slow_links::lagging_candidate_delays_nobody(run, leader, follower).await
         }
         0 | 3 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
-        // With a low threshold, a snapshot replaces the values before the restart.
         2 | 6 | 7 if has_bandwidth && !has_low_threshold => {
             slow_links::restart_sends_no_values(run).await
         }

@@ -97,7 +97,7 @@ pub(crate) fn exists(address: &Address) -> bool {
     address.host() == "127.0.0.1"
 }
 
-pub(super) async fn connect(address: Address, stall_timeout: Duration) -> io::Result<Halves> {
+pub(crate) async fn connect(address: Address, stall_timeout: Duration) -> io::Result<Halves> {
     let from = machine::current();
     let (to, listener) = loop {
         let listener = LISTENERS.with_borrow(|all| all.get(&address).cloned());

@@ -91,11 +91,13 @@ pub(super) fn admit<'a>(
 /// 2. Compacts the database.
 pub(super) fn shrink(engine: &RwLock<Engine>, space: &DiskSpace) -> Result<(), Error> {
     let (begin, engine) = (now(), &mut *exclusive(engine));
-    let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
-    if let (true, Some(log)) = (records_fit(engine, space, used)?, &mut engine.log) {
-        log.empty(&engine.database)?;
-    }
-    engine.database.compact()?;
+    engine.stall.clone().while_shrinking(|| {
+        let (used, _) = engine.log.as_ref().map_or((0, 0), Log::used_and_spare);
+        if let (true, Some(log)) = (records_fit(engine, space, used)?, &mut engine.log) {
+            log.empty(&engine.database)?;
+        }
+        engine.database.compact().map_err(Error::from)
+    })?;
     reach(Milestone::FileShrunk);
     tracing::info!(took = ?elapsed(begin), "returned free space to the file system");
     Ok(())

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use clap::ValueEnum;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use quorate::timing::ROUND_TRIP_MAX;
 use quorate_command::load::{Pacing, free_ports};
 
 use super::cut::Way;
@@ -108,7 +109,9 @@ pub(crate) struct Arguments {
     /// Delay each message between nodes by this many milliseconds.
     ///
     /// Compares the latency with the protocol's number of message delays.
-    #[arg(long, value_name = "MS", conflicts_with_all = EXPERIMENTS, value_parser = delay)]
+    ///
+    /// The nodes' timeouts grow with the delay, except with --failover.
+    #[arg(long, value_name = "MS", conflicts_with_all = ["cut", "snapshots", "replacement"], value_parser = delay)]
     pub(super) delay_ms: Option<Duration>,
     /// Measure the running key-value cluster of this cluster file.
     ///
@@ -215,6 +218,12 @@ impl Arguments {
         if self.failover && !self.protocols().iter().all(|it| it.has_keys()) {
             bail!(
                 "--failover needs a leader: use --protocol raft, multi-paxos or raft,multi-paxos"
+            );
+        }
+        if self.failover && self.delay_ms > Some(ROUND_TRIP_MAX / 2) {
+            bail!(
+                "--failover keeps the default timeouts, which support a --delay-ms of at most {}",
+                ROUND_TRIP_MAX.as_millis() / 2
             );
         }
         if self.history.is_some() && (self.has_list() || self.rounds() > 1) {

@@ -14,6 +14,8 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Arguments;
+use super::delay::DelayedNetwork;
+use super::local::{node_file, start};
 use super::runner::Runner;
 use super::target::{Target, title};
 use crate::command_line::cluster::make;
@@ -28,6 +30,8 @@ const ROUNDS: usize = 15;
 const CLIENTS: usize = 8;
 /// The number of answered writes after which the cluster counts as available.
 const ANSWERS: u64 = 100;
+/// The same for each client, if messages are delayed.
+const DELAYED_ANSWERS: u64 = 8;
 
 /// A kind of failover.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -79,7 +83,13 @@ pub(super) fn run(arguments: &Arguments, runner: &Runner, targets: &[Target]) ->
     let directory = arguments.directory.join("cluster");
     let mut outcomes = Vec::new();
     for Target { cluster, .. } in targets {
-        outcomes.extend(runner.run(measure(&directory, &arguments.log(), cluster, clients))?);
+        outcomes.extend(runner.run(measure(
+            &directory,
+            &arguments.log(),
+            cluster,
+            clients,
+            arguments.delay_ms,
+        ))?);
     }
     if arguments.format == Format::Json {
         return print_json(&outcomes);
@@ -102,11 +112,20 @@ async fn measure(
     log: &Path,
     cluster: &Cluster,
     clients: usize,
+    delay: Option<Duration>,
 ) -> Result<Vec<Outcome>> {
     fs::create_dir(directory)?;
     let file = directory.join("cluster.toml");
-    make(cluster, directory, &file)?;
-    let running = Running::start(directory, &file, cluster.numbers(), Some(log))?;
+    let network = match delay {
+        Some(delay) => Some(DelayedNetwork::new(cluster, delay).await?),
+        None => None,
+    };
+    let running = start(
+        &make(cluster, directory, &file)?,
+        network.as_ref(),
+        directory,
+        log,
+    )?;
     if !cluster.service().serves(cluster, &[]).await {
         bail!("the cluster did not become ready in time");
     }
@@ -122,7 +141,7 @@ async fn measure(
     let mut leader = Leader {
         running,
         directory: directory.to_owned(),
-        file,
+        answers_min: delay.map_or(ANSWERS, |_| DELAYED_ANSWERS * clients as u64),
         log: log.to_owned(),
         client: client(),
         answers,
@@ -153,7 +172,8 @@ async fn write(client: Arc<Client>, answers: Arc<Mutex<Answers>>) -> Result<()> 
 struct Leader {
     running: Running,
     directory: PathBuf,
-    file: PathBuf,
+    /// The number of answered writes after which the cluster counts as available.
+    answers_min: u64,
     log: PathBuf,
     client: Arc<Client>,
     answers: Arc<Mutex<Answers>>,
@@ -199,7 +219,7 @@ impl Leader {
         self.serves().await?;
         let longest = self.answers().longest;
         if !matches!(way, Way::HandsOver) {
-            let (directory, file) = (&self.directory, &self.file);
+            let (directory, file) = (&self.directory, &node_file(&self.directory, leader));
             self.running
                 .start_again(leader, directory, file, Some(&self.log))?;
         }
@@ -210,9 +230,9 @@ impl Leader {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for [`ANSWERS`] further answers.
+    /// Waits for `answers_min` further answers.
     async fn serves(&self) -> Result<()> {
-        let count = self.answers().count + ANSWERS;
+        let count = self.answers().count + self.answers_min;
         let again = async {
             while self.answers().count < count {
                 sleep(Duration::from_millis(1)).await;

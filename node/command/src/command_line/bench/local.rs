@@ -1,7 +1,7 @@
 //! A new cluster of processes on this machine, which lives for one round.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail};
 use quorate_command::load::Sample;
@@ -46,7 +46,7 @@ pub(super) async fn measure(plan: &Plan<'_>, target: &Target) -> Result<Vec<Samp
 }
 
 /// Starts each node with its own cluster file, because a delay gives each node other addresses.
-fn start(
+pub(super) fn start(
     cluster: &Cluster,
     network: Option<&DelayedNetwork>,
     directory: &Path,
@@ -54,7 +54,7 @@ fn start(
 ) -> Result<Running> {
     let mut running = Running::default();
     for node in cluster.numbers() {
-        let file = directory.join(format!("node-{node}.toml"));
+        let file = node_file(directory, node);
         match network {
             Some(network) => network.seen_by(node, cluster).write(&file)?,
             None => cluster.write(&file)?,
@@ -62,4 +62,8 @@ fn start(
         running.add(node, false, directory, &file, Some(log))?;
     }
     Ok(running)
+}
+
+pub(super) fn node_file(directory: &Path, node: u16) -> PathBuf {
+    directory.join(format!("node-{node}.toml"))
 }

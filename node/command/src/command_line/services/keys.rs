@@ -299,7 +299,7 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
                 behind.map_or("no leader answered".into(), Value::from),
                 match forgetful.contains(node) {
                     true => "older copy".into(),
-                    false => disk(status.is_disk_low),
+                    false => disk(status.is_disk_low, client.disk_delay(*node)),
                 },
             ]
         });

@@ -291,7 +291,7 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
                 status.in_doubt.len().into(),
                 status.remembered.into(),
                 status.accounts.into(),
-                disk(status.is_disk_low),
+                disk(status.is_disk_low, client.disk_delay(node)),
             ]
         });
         rows.add_node(node, address, cells);

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate_command::load::Sample;
+use quorate_node::storage::DiskDelay;
 use quorate_node::tls::Principal;
 use quorate_node::transport::CallError;
 use serde_json::Value;
@@ -99,10 +100,12 @@ fn number(value: &Bytes) -> Result<u64, CallError> {
 }
 
 /// The state of a node's disk, as `status` shows it.
-fn disk(is_low: bool) -> Value {
-    match is_low {
-        true => "nearly full".into(),
-        false => "ok".into(),
+fn disk(is_low: bool, delay: Option<DiskDelay>) -> Value {
+    match delay {
+        _ if is_low => "nearly full".into(),
+        Some(DiskDelay::Slow(time)) => format!("slow ({} ms)", time.as_millis()).into(),
+        Some(DiskDelay::Shrinking(time)) => format!("shrinking ({} s)", time.as_secs()).into(),
+        _ => "ok".into(),
     }
 }
 

@@ -443,7 +443,12 @@ fn status<K: Kind>(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exi
     let failure = Exit::unanswered(all.iter().filter_map(|status| status.as_ref().err()));
     let are_well = all.iter().all(is_well);
     for ((node, address), status) in nodes.iter().zip(all) {
-        let cells = status.map(|status| [status.pending.into(), disk(status.is_disk_low)]);
+        let cells = status.map(|status| {
+            [
+                status.pending.into(),
+                disk(status.is_disk_low, client.disk_delay(*node)),
+            ]
+        });
         rows.add_node(*node, address, cells);
     }
     rows.print(arguments.format)?;

@@ -161,7 +161,7 @@ async fn status(cluster: &Cluster, arguments: &ClientArguments) -> Result<Exit> 
                 status.chosen.into(),
                 status.open.into(),
                 status.waiting.into(),
-                disk(status.is_disk_low),
+                disk(status.is_disk_low, client.disk_delay(*node)),
             ]
         });
         rows.add_node(*node, address, cells);

@@ -53,6 +53,8 @@ pub(crate) type Crash = fn(Machine);
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Condition {
     Slow(Duration),
+    /// Each sync of the log takes an additional 85% to 100% of this time.
+    SteadilySlow(Duration),
     /// The disk reports this percentage of the reserve as free, but writes still succeed.
     NearlyFull(u8),
     /// The files can occupy only this many bytes.
@@ -125,7 +127,18 @@ pub(super) fn draw_latency(machine: Machine, thread: &str) -> Duration {
                 _ => mean,
             })
     });
-    let latency = mean * fastrand::u32(20..180) / 100;
+    let added = drive(machine, |drive| {
+        drive
+            .conditions
+            .iter()
+            .find_map(|condition| match condition {
+                Condition::SteadilySlow(time) if thread == WRITER => {
+                    Some(*time * fastrand::u32(850..=1000) / 1000)
+                }
+                _ => None,
+            })
+    });
+    let latency = mean * fastrand::u32(20..180) / 100 + added.unwrap_or_default();
     clock::delay_until(clock::time() + latency);
     latency
 }

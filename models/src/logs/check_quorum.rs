@@ -1,0 +1,41 @@
+//! CheckQuorum deposes a leader only if no quorum has responded during its whole period.
+//!
+//! The property is checked by induction over a leader's steps, so it needs no history. Every step
+//! must preserve this invariant: `heard` has every server that has responded in the current
+//! heartbeat interval, or in the `unanswered` intervals before it.
+
+use quorate::protocol::{Input, ProcessId, ProcessSet};
+use quorate::replicated_log::Timer;
+
+use super::{AnyLog, LogState};
+use crate::presentation::properties;
+use crate::system::promises::ProtocolStep;
+
+properties! {
+    pub(crate) KEEPS_LEADER = "a leader steps down only after a whole period without a quorum";
+}
+
+/// `responder` is the sender of the step's input, if that is a response in the leader's term.
+/// `period` is in heartbeats.
+pub(crate) fn keeps_leader<P: AnyLog<Timer = Timer>>(
+    step: &ProtocolStep<'_, P>,
+    responder: Option<ProcessId>,
+    servers: u16,
+    period: u8,
+) -> bool {
+    let Some(before) = step.before.replica().leading else {
+        return true;
+    };
+    let heard = before.heard.either(ProcessSet::from_iter(responder));
+    let is_heartbeat = matches!(step.input, Input::Timeout(Timer::Heartbeat));
+    let intervals = before.unanswered + u16::from(is_heartbeat);
+    match step.after.replica().leading {
+        Some(after) if is_heartbeat && after.unanswered == 0 => true,
+        Some(after) => after.unanswered <= intervals && heard.without(after.heard).is_empty(),
+        None if is_heartbeat => {
+            intervals >= u16::from(period) && 2 * (heard.len() + 1) <= servers.into()
+        }
+        // A later term has deposed the leader.
+        None => true,
+    }
+}
