@@ -103,12 +103,19 @@ impl LogTimeouts {
 
     /// Twice the minimum election timeout, expressed in heartbeat intervals and rounded up.
     ///
-    /// A leader steps down if no quorum responds for this long. The factor of two allows for late
-    /// responses. A leader also aborts a leadership transfer that takes this long.
+    /// A leader aborts a leadership transfer that takes this long.
     pub fn heartbeats(&self) -> NonZeroU16 {
         let heartbeats = (2 * self.election.as_nanos()).div_ceil(self.heartbeat.as_nanos().max(1));
         let heartbeats = u16::try_from(heartbeats).ok().and_then(NonZeroU16::new);
         heartbeats.unwrap_or(NonZeroU16::MAX)
+    }
+
+    /// CheckQuorum's period on Quorate's nodes, in heartbeats: four minimum election timeouts.
+    ///
+    /// A follower's responses wait for the sync of its entries, which may wait for an earlier sync.
+    /// The default period therefore covers twice [`LATENCY_MAX`].
+    pub fn check_quorum(&self) -> NonZeroU16 {
+        self.heartbeats().saturating_add(self.heartbeats().get())
     }
 
     /// The possible durations of a server's timer. `leads` is true for the leader.

@@ -177,7 +177,7 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
         self.with_pre_vote()
             .with_back_off()
-            .with_check_quorum(timeouts.heartbeats())
+            .with_check_quorum(timeouts.check_quorum())
             .with_transfer(timeouts.heartbeats())
             .with_snapshot_spans()
     }

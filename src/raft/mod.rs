@@ -26,7 +26,7 @@
 //!    replication (thesis §10.2.1), and requests an [`Input::Durable`] for its record.
 //! 4. *Group commit.* Sync many records at once, and then release the effects that waited for them.
 //! 5. *Timers.* [`LogTimeouts`](crate::timing::LogTimeouts) gives each timer's duration. It also
-//!    gives the heartbeat count that [`Extensions`] needs. The election timeout must be above the
+//!    gives the heartbeat counts that [`Extensions`] needs. The election timeout must be above the
 //!    round-trip time, and must be randomised (§5.6, §9.3).
 //! 6. *Messages.* They may be lost, duplicated and delayed. Reordering should be rare, because a
 //!    leader treats it as loss. While a large message is arriving, step the receiver with the
@@ -219,7 +219,11 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
     /// Enables the options of Quorate's nodes, whose timers follow [`LogTimeouts::deployed`].
     #[must_use]
     pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
-        self.with_extensions(Extensions::all(timeouts.heartbeats()))
+        let extensions = Extensions {
+            check_quorum: Some(timeouts.check_quorum()),
+            ..Extensions::all(timeouts.heartbeats())
+        };
+        self.with_extensions(extensions)
             .with_minimum_timeout()
             .with_tie_breaking()
     }

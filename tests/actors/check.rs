@@ -88,6 +88,11 @@ fn deployed_logs_meet_their_deadlines_when_early_heartbeats_add_slower_runs() {
         [times(raft)[0], times(&format!("{raft} --early-timers"))[0]],
         [450.0, 750.0]
     );
+    // The timeouts have doubled twice.
+    assert_eq!(
+        times("raft --deployed --servers 2 --terms 3 --commands 0")[0],
+        1800.0
+    );
     let multi_paxos = "multi-paxos --deployed --servers 2 --commands 0 --early-timers";
     assert_eq!(
         times(&format!("{multi_paxos} --ballots 2")),

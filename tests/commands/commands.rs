@@ -30,6 +30,7 @@ mod peer_settings;
 mod promotion;
 mod recover;
 mod registers;
+mod sessions;
 mod simulate;
 mod slow_links;
 mod status;

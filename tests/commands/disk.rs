@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt;
 use quorate_test_support::{Cluster, Running, eventually, fails, quorate};
 
 /// From the next start on, the disks of a cluster are nearly full. Returns the text of its file as it was.
-fn fill_disks(cluster: &Cluster) -> String {
+pub fn fill_disks(cluster: &Cluster) -> String {
     let text = fs::read_to_string(cluster.file()).unwrap();
     let reserve = format!("disk-reserve-bytes = {}", 256 << 20);
     assert!(text.contains(&reserve), "{text}");

@@ -5,7 +5,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use quorate_test_support::{Cluster, Running, eventually, fails, free_address, quorate};
+use quorate::protocol::ProcessId;
+use quorate_node::key_value::Client;
+use quorate_node::storage::DiskDelay;
+use quorate_test_support::{Cluster, PATIENCE, Running, eventually, fails, free_address, quorate};
 
 /// Compiles a library of this directory for `LD_PRELOAD`.
 fn compile(cluster: &Cluster, name: &str) -> PathBuf {
@@ -133,4 +136,27 @@ fn status_names_a_hung_disk_at_a_leader_that_has_one_follower() {
         cluster.prints(0, ["put", "key", "other"]);
         eventually(|| cluster.ask(["status"]).status.success());
     }
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn status_does_not_mistake_a_long_shrink_for_a_hung_disk() {
+    let cluster = Cluster::new();
+    cluster
+        .run_with(&["--nodes", "1", "--room-bytes", "20000000"])
+        .stop();
+    crate::disk::fill_disks(&cluster);
+    let mut node = cluster.serve(0);
+    node.env("LD_PRELOAD", compile(&cluster, "hanging_shrink"));
+    node.env("HANGING_SHRINK", cluster.node(0).join("quorate.wal"));
+    let _node = Running::start(node);
+    let client = Client::new(&cluster.name(), cluster.addresses(), PATIENCE);
+    let (runtime, node) = (tokio::runtime::Runtime::new().unwrap(), ProcessId(0));
+    let is_shrinking = || {
+        runtime.block_on(client.status(node)).is_ok()
+            && matches!(client.disk_delay(node), Some(DiskDelay::Shrinking(_)))
+    };
+    eventually(is_shrinking);
+    cluster.prints(4, ["delete", "key", "--timeout", "3"]);
+    assert!(is_shrinking());
 }

@@ -28,11 +28,16 @@ fn with_latencies(
         iproduct!([PROTOCOL, MULTI_PAXOS], [3, 5], latencies)
     {
         println!("{protocol}, {nodes} nodes, round trip {round_trip} ms, sync {sync} ms");
-        on_nodes(protocol, nodes, async move |cluster, _| {
-            let (_latency, _down) = (add_latency(ms(round_trip), ms(sync)), cluster.kill(4));
-            sleep(ms(1000)).await;
-            scenario(cluster, Arc::new(client(protocol, cluster))).await;
-        });
+        on_nodes(
+            protocol,
+            nodes,
+            |_, _| (),
+            async move |cluster, _| {
+                let (_latency, _down) = (add_latency(ms(round_trip), ms(sync)), cluster.kill(4));
+                sleep(ms(1000)).await;
+                scenario(cluster, Arc::new(client(protocol, cluster))).await;
+            },
+        );
     }
 }
 
@@ -136,6 +141,16 @@ fn a_distant_leader_that_is_stopped_under_load_transfers_its_leadership() {
 }
 
 #[test]
+fn a_request_to_transfer_the_leadership_of_distant_nodes_transfers_it_once() {
+    with_latencies(&[(200, 0)], async |_, client| {
+        let term = leader(&client).await.unwrap().term;
+        assert_ne!(client.transfer_leadership(None).await.unwrap().0, 0);
+        // A ballot of Multi-Paxos rises by less than the number of nodes.
+        assert!(leader(&client).await.unwrap().term < term + client.nodes().count() as u64);
+    });
+}
+
+#[test]
 fn a_leader_whose_links_are_too_slow_is_replaced_while_its_value_is_arriving() {
     with_latencies(&[(0, 0)], async |_, client| {
         let (_slow, mut session) = (throttle(0, 20_000), client.session().await.unwrap());
@@ -149,19 +164,24 @@ fn a_leader_whose_links_are_too_slow_is_replaced_while_its_value_is_arriving() {
 
 #[test]
 fn a_reported_change_of_address_survives_the_leader() {
-    on_nodes(PROTOCOL, 3, async |cluster, mut session| {
-        // No simulated machine can listen on the first address, so the second corrects it.
-        for address in ["127.0.0.2:5000", "127.0.0.1:5000"] {
-            sleep(ms(3000)).await;
-            let (node, address) = (ProcessId(2), address.parse().unwrap());
-            let _latency = add_latency(ms(200), ms(0));
-            session
-                .client()
-                .change(Change::SetAddress { node, address })
-                .await
-                .unwrap();
-        }
-        let _down = (isolate(0), cluster.kill(0));
-        session.put("key".into(), "value".into()).await.unwrap();
-    });
+    on_nodes(
+        PROTOCOL,
+        3,
+        |_, _| (),
+        async |cluster, mut session| {
+            // No simulated machine can listen on the first address, so the second corrects it.
+            for address in ["127.0.0.2:5000", "127.0.0.1:5000"] {
+                sleep(ms(3000)).await;
+                let (node, address) = (ProcessId(2), address.parse().unwrap());
+                let _latency = add_latency(ms(200), ms(0));
+                session
+                    .client()
+                    .change(Change::SetAddress { node, address })
+                    .await
+                    .unwrap();
+            }
+            let _down = (isolate(0), cluster.kill(0));
+            session.put("key".into(), "value".into()).await.unwrap();
+        },
+    );
 }

@@ -11,7 +11,7 @@ use crate::transfer::{NEVER, led_by_the_first};
 /// The time within which the status must be true.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// A cluster led by node 1, which has this election timeout, in milliseconds, and steps down after two of them without a quorum.
+/// A cluster led by node 1, which has this election timeout, in milliseconds, and steps down after four of them without a quorum.
 pub fn led_by_the_second(election: u32) -> (Cluster, Vec<Running>) {
     let (cluster, nodes) = led_by_the_first(election);
     cluster.prints(0, ["transfer-leadership", "--to", "1"]);

@@ -9,6 +9,7 @@ use quorate_node::environment::sleep;
 use quorate_node::key_value::{
     self, Client, MULTI_PAXOS, MemberSettings, PROTOCOL, Session, Status,
 };
+use quorate_node::runtime::Site;
 use quorate_node::storage::DiskSpace;
 use quorate_simulation::harness::{self, CLUSTER, Defects};
 
@@ -23,7 +24,12 @@ pub fn on_both_logs(scenario: impl AsyncFn(Session) + Copy + 'static) {
 }
 
 pub fn on_log(protocol: &'static str, scenario: impl AsyncFn(Session) + 'static) {
-    on_nodes(protocol, 3, async move |_, session| scenario(session).await);
+    on_nodes(
+        protocol,
+        3,
+        |_, _| (),
+        async move |_, session| scenario(session).await,
+    );
 }
 
 pub fn client(protocol: &str, cluster: &harness::Cluster) -> Client {
@@ -37,6 +43,7 @@ pub fn client(protocol: &str, cluster: &harness::Cluster) -> Client {
 pub fn on_nodes(
     protocol: &'static str,
     nodes: u16,
+    configure: fn(&mut Site, &mut MemberSettings),
     scenario: impl AsyncFn(&harness::Cluster, Session) + 'static,
 ) {
     let outcome = harness::simulate(0, Defects::default(), async move {
@@ -47,6 +54,7 @@ pub fn on_nodes(
                 site.settings = Default::default();
                 settings.listens_at = Some((site.nodes[site.me.index()].clone(), 0));
                 settings.disk = DiskSpace::watch(Path::new("data"), RESERVE);
+                configure(&mut site, &mut settings);
                 match protocol {
                     PROTOCOL => boot.run(key_value::assemble(site, settings).await?).await,
                     _ => {

@@ -232,13 +232,13 @@ fn is_spent(server: &Server, message: &MessageOf<MultiPaxos>) -> bool {
 // Liveness
 
 /// A ballot may be rejected, and the next one wins. A heartbeat then spreads the commit index. As deployed,
-/// an old leader first takes two timeouts to step down, and each failed ballot doubles the timeouts.
+/// an old leader first takes four timeouts to step down, and each failed ballot doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let ballots = 2 * *timeouts.of_server(false, &Timer::Election).end();
     timeouts.heartbeat
         + match size.settings.deployed {
-            true => 2 * timeouts.election + ballots * (1 << size.ballots.min(4)),
+            true => 4 * timeouts.election + ballots * (1 << size.ballots.min(4)),
             false => ballots,
         }
 }

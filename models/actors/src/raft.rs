@@ -270,13 +270,13 @@ fn has_conflict(servers: &[Arc<Server>], history: &History) -> bool {
 // Liveness
 
 /// The server with the best log may lose one election to a higher term, and a vote for another
-/// candidate may put off its own. As deployed, an old leader first takes two timeouts to step down,
+/// candidate may put off its own. As deployed, an old leader first takes four timeouts to step down,
 /// and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
     let longest = *timeouts.of_server(false, &Timer::Election).end() * back_off;
-    let stepping_down = 2 * timeouts.election * size.settings.deployed.into();
+    let stepping_down = 4 * timeouts.election * size.settings.deployed.into();
     stepping_down + longest * size.servers.max(3).into()
 }
 

@@ -61,6 +61,7 @@ const PROMISED: &[(&str, &[&str])] = &[
     ("retry", &[LOSES_PROPOSAL]),
     ("stranger", &[CHOOSES_FORGERY]),
     ("as-deployed", &[WINS_PRE_VOTE, STEPS_DOWN]),
+    ("quorum-of-five", &[STEPS_DOWN]),
     ("returns", &[WINS_PRE_VOTE]),
     ("unheard", &[WINS_PRE_VOTE]),
     ("star-pre-vote", &[WINS_PRE_VOTE]),

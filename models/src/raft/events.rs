@@ -215,7 +215,10 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
                 "refinement-transfer",
             ],
         ),
-        shared(STEPS_DOWN, &["one-way", "early-heartbeats"]),
+        shared(
+            STEPS_DOWN,
+            &["one-way", "quorum-of-five", "early-heartbeats"],
+        ),
         shared(READS_IN_TRANSFER, &["transfer-reads"]),
     ]
 }

@@ -86,8 +86,8 @@ impl Bounds<'_> {
 
     /// The time until a write succeeds after the loss of one node. A silent node refuses nothing.
     pub(crate) fn failover(&self, is_silent: bool) -> Duration {
-        // A deaf leader notices only after two timeouts.
-        let outage = self.election(1) + 2 * self.settings.raft.election * is_silent.into();
+        // A deaf leader notices only after four timeouts.
+        let outage = self.election(1) + 4 * self.settings.raft.election * is_silent.into();
         outage + self.detour(outage) * is_silent.into() + self.discovery() + self.request()
     }
 

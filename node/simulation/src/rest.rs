@@ -100,6 +100,8 @@ async fn is_at_rest(service: &impl Service) -> Result<(), String> {
         let excess = levels
             .excess()
             .filter(|it| !(OBSOLETE.contains(&it.name) && disk::has_failed(node)))
+            // With a lasting latency, a long decree is a correct measurement.
+            .filter(|it| !(it.name.ends_with("timed decree") && plan.settings.has_high_latency()))
             .map(|it| limit(node, it.name, it.amount, it.at_rest));
         let excess = Vec::from_iter(excess.filter_map(Result::err));
         if !excess.is_empty() {

@@ -26,6 +26,9 @@ use quorate::roster::Disks;
 
 /// The initial timeout of one attempt, after which the client tries another node.
 const TURN: Duration = Duration::from_millis(500);
+/// The factor by which an attempt to transfer leadership gets more time. A transfer includes an
+/// election, and a retry at the new leader could transfer the leadership back.
+const TRANSFER_TURNS: u32 = 10;
 
 /// A client of a key-value cluster. It connects to each node on demand.
 ///
@@ -262,8 +265,10 @@ impl Client {
     ///
     /// If the transfer fails, or no node answers in time.
     pub async fn transfer_leadership(&self, to: Option<ProcessId>) -> Result<ProcessId, CallError> {
-        let operation = Operation::TransferLeadership { to };
-        match self.ask(operation, self.deadline()).await {
+        let (operation, deadline) = (Operation::TransferLeadership { to }, self.deadline());
+        // Find a node that responds, because the transfer would wait long for a silent one.
+        (self.ask(Operation::Status, deadline).await).map_err(|it| CallError::not_done(it.why))?;
+        match self.ask(operation, deadline).await {
             Ok(Answer::Leads(leader)) => Ok(leader),
             Ok(other) => Err(CallError::senseless(&other)),
             Err(failed) => Err(failed.into()),
@@ -403,13 +408,19 @@ impl Client {
         deadline: Instant,
     ) -> Compiled<'a, Result<(ProcessId, Response), Failed>> {
         Box::pin(async move {
+            let turn = match call {
+                Call::Operation(Operation::TransferLeadership { .. }) => {
+                    self.turn.saturating_mul(TRANSFER_TURNS)
+                }
+                _ => self.turn,
+            };
             let mut is_unknown = false;
             let mut failures = Failures::default();
             let mut backoff = Backoff::until(deadline);
             loop {
                 let node = ProcessId(self.next.load(Ordering::Relaxed));
                 let ask = |wait| self.router.ask(Speaker::Client, node, call, wait);
-                let trouble = match backoff.attempt(node, self.turn, ask).await {
+                let trouble = match backoff.attempt(node, turn, ask).await {
                     Ok(Response::Refusal(refusal)) => Trouble::Refused(refusal),
                     Ok(Response::Pending) => Trouble::Pending,
                     Ok(response) => return Ok((node, response)),

@@ -145,7 +145,7 @@ pub enum Role {
     Candidate,
     /// The leader.
     Leader,
-    /// A leader that has not heard from a quorum for an election timeout, and for at least half a
+    /// A leader that has not heard from a quorum for an election timeout, and for at least a
     /// second. Another node may already lead a later term.
     LeaderWithoutQuorum,
 }

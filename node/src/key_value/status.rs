@@ -78,8 +78,8 @@ impl Observations {
                 let servers = (0..).map(ProcessId).zip(matched);
                 let others = servers.filter(|(server, _)| *server != me);
                 let silence = settings.heartbeat * (u32::from(leader.unanswered) + 1);
-                // Followers with slow disks respond only once in each sync.
-                let tolerated = settings.election.max(LATENCY_MAX + settings.heartbeat);
+                // Followers with slow disks can be silent for two syncs.
+                let tolerated = settings.election.max(2 * LATENCY_MAX + settings.heartbeat);
                 let role = match silence <= tolerated {
                     true => Role::Leader,
                     false => Role::LeaderWithoutQuorum,

@@ -31,8 +31,7 @@ pub struct NodeSettings {
     /// size of the last checkpoint. Growth is measured from the last checkpoint or snapshot.
     pub log_bytes_max: usize,
     /// How long lazy records may be buffered in order to share a sync with later records. Protocols
-    /// must tolerate the loss of buffered records in a crash. While the disk is
-    /// [slow](crate::storage::DiskDelay::Slow), the node allows at least five seconds.
+    /// must tolerate the loss of buffered records in a crash.
     pub lazy_max: Duration,
     /// The maximum size of the records waiting to be written, in bytes. Above this limit, the node
     /// drops its peers' messages. It still serves clients, whose requests have separate limits.

@@ -1,7 +1,7 @@
 //! A node's event loop. One iteration of it is a *turn*.
 
 use std::task::Context;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use tokio::sync::mpsc::{self, Receiver, UnboundedSender};
 use tokio_util::sync::CancellationToken;
@@ -12,17 +12,12 @@ use super::surroundings::{Network, Surroundings};
 use super::wakeups::{Finished, Wakeups, Written};
 use super::{Error, Inspection, Node, NodeSettings, Process, Readiness, Service};
 use crate::environment::{Levels, Listener, Milestone, Tunable, elapsed, now, reach};
-use crate::storage::{
-    self, Batch, Blob, BlobId, Blobs, DiskDelay, DiskSpace, Refused, Stall, Writer,
-};
+use crate::storage::{self, Batch, Blob, BlobId, Blobs, DiskSpace, Refused, Stall, Writer};
 use crate::transport::{Checks, Decoder, Inboxes, Peers, ReplyTo, Transport};
 use quorate::protocol::{DiskState, Input, ProcessId, Protocol, RecordOf};
 
 /// The capacity of the writer's queue. Each iteration of the event loop adds at most one batch.
 const BATCHES_MAX: Tunable = Tunable::new("batches that wait for the disk", 1, 1 << 8);
-/// How long lazy records wait for a forced one if the disk is slow. A sync of their own would delay
-/// the next forced record, and a follower that is silent for two syncs can fail CheckQuorum.
-const LAZY_MAX_IF_SLOW: Duration = Duration::from_secs(5);
 
 /// Recovers a node's process from its store, and runs the event loop until the node is stopped.
 pub(super) async fn run<P: Protocol, S: Service<P>>(
@@ -109,7 +104,7 @@ pub(super) async fn run<P: Protocol, S: Service<P>>(
         batch_records: 0,
         batches: 0,
         writer_bytes: 0,
-        lazy_due: None,
+        lazy_since: None,
         log_bytes,
         log_bytes_max: node.settings.log_bytes_max.max(2 * fewest),
         settings: node.settings,
@@ -141,8 +136,8 @@ struct Turns<P: Protocol, S> {
     batches: u64,
     /// The number of bytes that have been passed to the writer but are not durable yet.
     writer_bytes: usize,
-    /// The time at which the oldest unwritten lazy record must be written.
-    lazy_due: Option<Instant>,
+    /// The time at which the oldest unwritten lazy record was buffered.
+    lazy_since: Option<Instant>,
     /// Bytes written since the log was last replaced.
     log_bytes: usize,
     log_bytes_max: usize,
@@ -174,7 +169,10 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
             };
             // Answer the simulator's requests for resource usage without running an iteration. An
             // extra iteration would hide a lost wake-up, by doing the work that was left waiting.
-            while let Some(simulator) = wakeups.wait(self.next_alarm(), &mut poll_inboxes).await {
+            while let Some(simulator) = wakeups
+                .wait(self.next_alarm(leaves_by), &mut poll_inboxes)
+                .await
+            {
                 simulator.report(self.levels());
             }
             let room = turn_max.saturating_sub(received.len());
@@ -340,11 +338,12 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
         levels
     }
 
-    /// The earliest time at which a timer expires, lazy records must be written, or deferred
-    /// messages must be sent.
-    fn next_alarm(&self) -> Option<Instant> {
+    /// The earliest time at which a timer expires, lazy records must be written, deferred
+    /// messages must be sent, or the node must stop.
+    fn next_alarm(&self, leaves_by: Option<Instant>) -> Option<Instant> {
+        let write = self.lazy_since.map(|since| since + self.settings.lazy_max);
         let send = self.surroundings.network.next_due();
-        [self.process.next_timer(), self.lazy_due, send]
+        [self.process.next_timer(), write, send, leaves_by]
             .into_iter()
             .flatten()
             .min()
@@ -353,20 +352,15 @@ impl<P: Protocol, S: Service<P>> Turns<P, S> {
     /// Whether the buffered records must be written now: one of them is forced, an effect is
     /// waiting for one, or the oldest has been buffered for `lazy_max`.
     fn is_time_to_write(&mut self) -> bool {
-        let is_time =
-            self.process.is_log_awaited() || self.lazy_due.is_some_and(|due| due <= now());
-        self.lazy_due = match self.process.has_more() && !is_time {
-            true => self.lazy_due.or_else(|| Some(now() + self.lazy_max())),
+        let is_time = self.process.is_log_awaited()
+            || self
+                .lazy_since
+                .is_some_and(|since| elapsed(since) >= self.settings.lazy_max);
+        self.lazy_since = match self.process.has_more() && !is_time {
+            true => self.lazy_since.or_else(|| Some(now())),
             false => None,
         };
         is_time
-    }
-
-    fn lazy_max(&self) -> Duration {
-        match self.stall.delay() {
-            Some(DiskDelay::Slow(_)) => self.settings.lazy_max.max(LAZY_MAX_IF_SLOW),
-            _ => self.settings.lazy_max,
-        }
     }
 
     /// Passes a non-empty batch to the writer, once the blobs that it refers to are durable.

@@ -46,9 +46,11 @@ fn every_experiment_removes_its_directory_when_it_is_terminated() {
         let site = Site::new();
         assert_interrupted(&site, endless(&site, flags, progress), Signal::TERM);
     }
-    for experiment in ["--cut", "--failover"] {
-        let (site, mut command) = (Site::new(), quorate(["bench", experiment]));
-        command.current_dir(site.path(""));
+    for experiment in ["--cut", "--failover --delay-ms 1"] {
+        let (site, mut command) = (Site::new(), quorate(["bench"]));
+        command
+            .args(experiment.split(' '))
+            .current_dir(site.path(""));
         let mut bench = Running::start(command);
         bench.says("measuring");
         assert_interrupted(&site, bench, Signal::TERM);

@@ -103,8 +103,8 @@ fn number(value: &Bytes) -> Result<u64, CallError> {
 fn disk(is_low: bool, delay: Option<DiskDelay>) -> Value {
     match delay {
         _ if is_low => "nearly full".into(),
-        Some(DiskDelay::Slow(time)) => format!("slow ({} ms)", time.as_millis()).into(),
         Some(DiskDelay::Shrinking(time)) => format!("shrinking ({} s)", time.as_secs()).into(),
+        Some(DiskDelay::Slow(time)) => format!("slow ({} ms)", time.as_millis()).into(),
         _ => "ok".into(),
     }
 }
