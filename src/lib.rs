@@ -88,6 +88,7 @@ extern crate self as quorate;
 pub mod atomic_commit;
 pub mod cluster;
 pub mod consistency;
+mod deployed;
 pub mod ledger;
 pub mod multi_paxos;
 pub mod paxos;

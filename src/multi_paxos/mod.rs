@@ -59,7 +59,6 @@ use crate::protocol::{
 use crate::replicated_log::{
     self, ConfigurationError, Limits, Refusal, Request, StateMachine, Timer, number, server_ids,
 };
-use crate::timing::LogTimeouts;
 
 mod acceptor;
 mod candidate;
@@ -170,16 +169,6 @@ impl<M: StateMachine, R: Rules> MultiPaxos<M, R> {
     pub fn with_snapshot_spans(mut self) -> Self {
         self.has_snapshot_spans = true;
         self
-    }
-
-    /// Enables the options of Quorate's nodes.
-    #[must_use]
-    pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
-        self.with_pre_vote()
-            .with_back_off()
-            .with_check_quorum(timeouts.check_quorum())
-            .with_transfer(timeouts.heartbeats())
-            .with_snapshot_spans()
     }
 
     /// Replaces the rules, and keeps all other settings.

@@ -62,7 +62,6 @@ use crate::protocol::{
     Effects, Input, ProcessId, ProcessSet, Protocol, Step, TimerKind, with_timers,
 };
 use crate::replicated_log::server_ids;
-use crate::timing::LogTimeouts;
 use roles::{LeaderStep, ServerStep};
 
 mod commitment;
@@ -214,18 +213,6 @@ impl<M: StateMachine, R: Rules> Raft<M, R> {
             breaks_ties: true,
             ..self
         }
-    }
-
-    /// Enables the options of Quorate's nodes, whose timers follow [`LogTimeouts::deployed`].
-    #[must_use]
-    pub fn deployed(self, timeouts: &LogTimeouts) -> Self {
-        let extensions = Extensions {
-            check_quorum: Some(timeouts.check_quorum()),
-            ..Extensions::all(timeouts.heartbeats())
-        };
-        self.with_extensions(extensions)
-            .with_minimum_timeout()
-            .with_tie_breaking()
     }
 
     /// Replaces the rules, and keeps all other settings.

@@ -20,8 +20,9 @@ fn a_released_entry_lists_the_instances_that_need_no_added_flag_and_no_subsumpti
         let whole = catalogue::model(released.name()).unwrap();
         assert!(has(released, kept) && !has(released, added) && has(whole, added));
         let mut mutants = whole.mutants();
-        mutants
-            .retain(|it| !["two-commands", "unlocks", "snapshot-restart"].contains(&it.instance));
+        mutants.retain(|it| {
+            !["two-commands", "unlocks", "snapshot-restart", "ties"].contains(&it.instance)
+        });
         assert_eq!(released.mutants().len(), mutants.len());
     }
 }

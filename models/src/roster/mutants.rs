@@ -67,18 +67,33 @@ wrong_rule!(
         Standard.dials(roster, peer) && !roster.is_displaced(peer)
     }
 );
-wrong_rule!(
-    KeepsOldConnections,
+
+struct KeepsOldConnections;
+
+impl Rules for KeepsOldConnections {
     fn keeps(&self, made: &Route, now: &Route) -> bool {
         made.peer_address == now.peer_address
     }
-);
-wrong_rule!(
-    CountsOutbound,
+
+    /// The confirmation of the leader's own move would hide this bug.
+    fn confirms_move(&self) -> bool {
+        false
+    }
+}
+
+struct CountsOutbound;
+
+impl Rules for CountsOutbound {
     fn is_up(&self, has_outbound: bool, _: bool) -> bool {
         has_outbound
     }
-);
+
+    /// The confirmation of the leader's own move would hide this bug.
+    fn confirms_move(&self) -> bool {
+        false
+    }
+}
+
 wrong_rule!(
     InterleavesRequests,
     fn finishes_request(&self) -> bool {
@@ -142,9 +157,9 @@ const MUTANTS: &[Row] = &[
     ("skips-displaced", "a voter is not dialled once its replacement has the same address",
         HAS_LEADER, "displaced", SkipsDisplaced::BUG),
     ("keeps-old-connections", "a moved node keeps the connections to its old address",
-        USABLE, "racing-moves", KeepsOldConnections::BUG),
+        USABLE, "racing-moves", Bug::Rule("keeps", &KeepsOldConnections)),
     ("counts-outbound", "a leader counts followers as up that cannot reach it",
-        USABLE, "racing-moves", CountsOutbound::BUG),
+        USABLE, "racing-moves", Bug::Rule("is_up", &CountsOutbound)),
     ("interleaves-requests", "the requests of two operators overwrite each other",
         FEW_UPDATES, "racing-additions", InterleavesRequests::BUG),
     ("changes-without-quorum", "a leader removes a voter that the live majority needs",

@@ -40,7 +40,7 @@ impl Plan {
         let (climate, seconds) = match rng.u8(..16) {
             0 | 1 => (Climate::SlowLinks, 8),
             2 => (Climate::LongUptime, 70),
-            3 => (Climate::HighLatency, 15),
+            4 => (Climate::HighLatency, 15),
             _ => (Climate::Usual, pick(rng, &[5, 8, 15])),
         };
         let (mix, period) = (

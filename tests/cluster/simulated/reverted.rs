@@ -41,6 +41,10 @@ impl Rules for MovesRace {
     fn is_up(&self, has_outbound: bool, _: bool) -> bool {
         has_outbound
     }
+
+    fn confirms_move(&self) -> bool {
+        false
+    }
 }
 
 pub struct BindsListedAddress;
