@@ -142,14 +142,12 @@ fn status_names_a_hung_disk_at_a_leader_that_has_one_follower() {
 #[ignore = "slow: .ci/nightly runs it"]
 fn status_does_not_mistake_a_long_shrink_for_a_hung_disk() {
     let cluster = Cluster::new();
-    cluster
-        .run_with(&["--nodes", "1", "--room-bytes", "20000000"])
-        .stop();
+    cluster.run_with(&["--room-bytes", "20000000"]).stop();
     crate::disk::fill_disks(&cluster);
     let mut node = cluster.serve(0);
     node.env("LD_PRELOAD", compile(&cluster, "hanging_shrink"));
     node.env("HANGING_SHRINK", cluster.node(0).join("quorate.wal"));
-    let _node = Running::start(node);
+    let _nodes = [Running::start(node), cluster.start(1)];
     let client = Client::new(&cluster.name(), cluster.addresses(), PATIENCE);
     let (runtime, node) = (tokio::runtime::Runtime::new().unwrap(), ProcessId(0));
     let is_shrinking = || {
