@@ -46,7 +46,8 @@ async fn start_and_fill(snapshot_bytes: Rc<Cell<u64>>) -> Session {
 
 #[test]
 fn snapshots_that_follow_each_other_at_once_need_space_for_only_two_copies() {
-    // The result depends on the seed. With some seeds, the node postpones a snapshot.
+    // redb touches new blocks of its sparse file although it has free pages. At this size, most
+    // seeds therefore postpone a snapshot until the file has shrunk, with only one copy stored.
     let outcome = harness::simulate(2, Defects::default(), async {
         let snapshot_bytes = Rc::new(Cell::new(300_000));
         let mut session = start_and_fill(Rc::clone(&snapshot_bytes)).await;

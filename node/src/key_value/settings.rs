@@ -33,7 +33,11 @@ impl KeyValueSettings {
     /// Returns all of Raft's [`Extensions`], configured for these timeouts. They include
     /// CheckQuorum, which makes a leader step down when it cannot reach a quorum.
     pub fn extensions(&self) -> Extensions {
-        Extensions::all(LogTimeouts::from(self).heartbeats())
+        let timeouts = LogTimeouts::from(self);
+        Extensions {
+            check_quorum: Some(timeouts.check_quorum()),
+            ..Extensions::all(timeouts.heartbeats())
+        }
     }
 }
 

@@ -43,13 +43,17 @@ pub(super) async fn client_follows_moved_leader(run: &Run, leader: Machine) -> O
         .await
 }
 
+pub(super) fn has_low_budget(run: &Run) -> bool {
+    run.cluster.plan.settings.node.transport.clients_bytes_max < LONG_REQUEST
+}
+
 /// Exceeds the limits on operators, unfinished handshakes and clients' memory.
 pub(super) async fn excess_is_evicted(run: &Run, node: Machine) -> Option<()> {
     count(Event::Eviction);
     tracing::warn!("node {node} gets more connections than it keeps");
     let settings = &run.cluster.plan.settings.node.transport;
     let address = run.roster().address(ProcessId(node))?.clone();
-    if settings.clients_bytes_max < LONG_REQUEST {
+    if has_low_budget(run) {
         long_request_is_evicted(run, node, &address).await;
     }
     let hello = Hello {

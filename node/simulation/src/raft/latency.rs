@@ -25,6 +25,8 @@ const ELECTION_MAX: Duration = Duration::from_secs(20);
 /// Kills one leader after another, so that each time only a bare majority is left.
 pub(super) async fn leaders_are_elected_and_kept(run: &Run, followers: &[Machine]) -> Option<()> {
     count(Event::HighLatency);
+    // Only a majority of followers can replace a leader whose heartbeats are late.
+    leader_stays_under_load(run).await;
     let absent = &followers[1..followers.len() / 2];
     let _absent = Vec::from_iter(absent.iter().map(|node| run.cluster.kill(*node)));
     let (client, mut outages) = (run.connect(PATIENCE), Vec::new());
@@ -58,7 +60,7 @@ pub(super) async fn leaders_are_elected_and_kept(run: &Run, followers: &[Machine
 }
 
 async fn leader_stays_under_load(run: &Run) {
-    tracing::warn!("{WRITERS} clients write to a bare majority");
+    tracing::warn!("{WRITERS} clients write");
     let (before, _crowd) = (run.monitor().leader.0, Undo::new(|| scheduler::kill(CROWD)));
     for _ in 0..WRITERS {
         keep_writing(run, &Rc::new(run.connect(PATIENCE)), &Rc::default());

@@ -12,9 +12,10 @@ use crate::events::Event;
 use crate::injection::{all_peer_links, peer_links};
 use crate::outages::bytes_among;
 use crate::outcome::Violation::{DeposedLeader, ExcessTraffic, LaggingFollower, Late, Unavailable};
-use crate::outcome::{count, violate};
+use crate::outcome::{count, counted, violate};
 use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
+use crate::world::disk::{self, Condition::Lags};
 use crate::world::machine::Machine;
 use crate::world::network::Condition::{Delayed, Partitioned, Throttled};
 use crate::world::{clock, inspection, network, triggers};
@@ -96,12 +97,32 @@ pub(super) async fn data_crosses_once(run: &Run, leader: Machine, follower: Mach
     Some(())
 }
 
-pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
+/// Writes short values until a node has stored a snapshot.
+async fn write_until_snapshot(run: &Run) -> Option<()> {
+    let before = counted(Event::LogReplaced);
+    let mut session = run.client().session().await.ok()?;
+    for _ in (0..300).take_while(|_| counted(Event::LogReplaced) == before) {
+        session
+            .put("load".into(), vec![0; 4000].into())
+            .await
+            .ok()?;
+    }
+    Some(())
+}
+
+pub(super) async fn restart_sends_no_values(run: &Run, follower: Machine) -> Option<()> {
     count(Event::SlowRestart);
     tracing::warn!("all nodes get long values, and restart on slow links");
     // Multi-Paxos records the commit of a long value at once, but not that of shorter ones.
     let (values, bytes) = [(2, VALUE_BYTES), (12, 4000)][fastrand::usize(..2)];
     write_ballast(run, values, bytes).await?;
+    // The follower then has the values of its peers' snapshots, but has not recorded their commit.
+    let lag = (bytes == VALUE_BYTES && fastrand::u8(..4) > 0)
+        .then(|| disk::impose(follower, Lags(disk::BLOBS, PATIENCE)));
+    if lag.is_some() {
+        sleep(run.workload.bounds().installation()).await;
+        write_until_snapshot(run).await?;
+    }
     let (members, index) = (run.members(), run.monitor().committed.index);
     let have_all = async || has_caught_up(run, index);
     run.workload
@@ -114,6 +135,7 @@ pub(super) async fn restart_sends_no_values(run: &Run) -> Option<()> {
         .nodes()
         .iter()
         .for_each(|node| drop(node.kill()));
+    drop(lag);
     let bounds = run.workload.bounds();
     // A founder that is still on probation waits as long as a reconnection may take.
     let bound = 2 * bounds.reconnection() + bounds.failover(false);

@@ -36,13 +36,17 @@ pub(super) async fn check(run: &Run) -> Option<()> {
         12 if run.cluster.plan.protocol == Protocol::Raft => {
             connections::client_follows_moved_leader(run, leader).await
         }
+        12 if has_bandwidth => slow_links::restart_sends_no_values(run, follower).await,
         12 | 13 => connections::excess_is_evicted(run, leader).await,
+        4 | 5 | 10 if connections::has_low_budget(run) => {
+            connections::excess_is_evicted(run, leader).await
+        }
         0..3 | 10 | 11 if has_bandwidth && followers.len() >= 4 => {
             slow_links::lagging_candidate_delays_nobody(run, leader, follower).await
         }
-        0 | 3 if has_bandwidth => slow_links::restart_sends_no_values(run).await,
+        0 | 3 if has_bandwidth => slow_links::restart_sends_no_values(run, follower).await,
         2 | 6 | 7 if has_bandwidth && !has_low_threshold => {
-            slow_links::restart_sends_no_values(run).await
+            slow_links::restart_sends_no_values(run, follower).await
         }
         1 | 4 | 5 if has_bandwidth => slow_links::data_crosses_once(run, leader, follower).await,
         2 | 6 if has_bandwidth && has_low_threshold => {
