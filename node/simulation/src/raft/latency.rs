@@ -1,6 +1,5 @@
 //! Checks elections under the default timeouts, with distant peers or slow disks.
 
-use std::rc::Rc;
 use std::time::Duration;
 
 use quorate_node::environment::sleep;
@@ -9,7 +8,6 @@ use super::run::Run;
 use crate::events::Event;
 use crate::outcome::Violation::{DeposedLeader, Late, Unavailable};
 use crate::outcome::{count, violate};
-use crate::overload::keep_writing;
 use crate::service::{PATIENCE, Service};
 use crate::workload::eventually;
 use crate::world::machine::{CROWD, Machine, Undo};
@@ -63,7 +61,15 @@ async fn leader_stays_under_load(run: &Run) {
     tracing::warn!("{WRITERS} clients write");
     let (before, _crowd) = (run.monitor().leader.0, Undo::new(|| scheduler::kill(CROWD)));
     for _ in 0..WRITERS {
-        keep_writing(run, &Rc::new(run.connect(PATIENCE)), &Rc::default());
+        let (run, client) = (run.clone(), run.connect(PATIENCE));
+        // Without the pause, a planted bug that skips syncs would cause very many writes.
+        let work = async move {
+            loop {
+                let _ = run.write(&client).await;
+                sleep(Duration::from_millis(fastrand::u64(..150))).await;
+            }
+        };
+        scheduler::spawn(CROWD, Box::pin(work));
     }
     sleep(Duration::from_secs(15)).await;
     let after = run.monitor().leader.0;
