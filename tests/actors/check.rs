@@ -320,3 +320,12 @@ fn an_interrupted_check_reports_and_is_undecided() {
     assert_eq!(status.code(), Some(3), "{text}");
     assert!(text.contains("Interrupted: 0 of 1 model decided"), "{text}");
 }
+
+#[test]
+fn a_history_names_its_servers() {
+    let text = run("check raft --mutant votes-twice").1;
+    assert!(
+        text.contains("(1, server ") && !text.contains("Id("),
+        "{text}"
+    );
+}

@@ -23,7 +23,7 @@ fn the_search_starts_by_itself_and_gives_both_kinds_of_verdict() {
     let verdicts = status["verdicts"].to_string();
     for verdict in [
         "Safety holds",
-        "Liveness holds (worst run)",
+        "Liveness holds within 4,000 ms (worst run)",
         "Liveness violated (expected)",
         "Example found",
     ] {
@@ -64,4 +64,26 @@ fn the_list_of_actions_skips_two_numbers_for_the_entries_that_are_not_steps() {
     assert!(
         http::get(&host, "/app.js").contains(r#"("ol.path-list")?.setAttribute("start", "-1")"#)
     );
+}
+
+#[test]
+fn an_example_is_shown_while_the_search_goes_on() {
+    let mut server = start("explore raft --terms 9 --commands 0 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    loop {
+        let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
+        assert_eq!(status["is_running"], true);
+        if status["verdicts"].to_string().contains("Example found") {
+            return;
+        }
+    }
+}
+
+#[test]
+fn a_single_step_is_served_without_its_alternatives() {
+    let mut server = start("explore paxos --acceptors 1 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    let [all, one] = ["/.states/0", "/.step/0/1"]
+        .map(|path| serde_json::from_str::<Vec<Value>>(&http::get(&host, path)).unwrap());
+    assert_eq!((one.len(), &one[0]["svg"]), (1, &all[1]["svg"]));
 }

@@ -76,6 +76,22 @@ fn the_command_is_also_a_client() {
 }
 
 #[test]
+fn a_directory_with_the_records_of_other_ports_is_refused() {
+    let directory = format!("{SCRATCH}/spawn-elsewhere");
+    std::fs::create_dir_all(&directory).unwrap();
+    std::fs::write(format!("{directory}/127.0.0.1:1.storage"), "[]").unwrap();
+    let taken = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port();
+    let (status, text) = run(&format!(
+        "spawn raft --servers 1 --port {port} --directory spawn-elsewhere"
+    ));
+    assert!(
+        status == 2 && text.contains("the records of 127.0.0.1:1,"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_port_in_use_and_a_damaged_file_are_named() {
     let taken = UdpSocket::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap();

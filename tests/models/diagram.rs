@@ -144,7 +144,7 @@ fn stabilisation_is_a_line_across_all_lanes_of_its_own_kind() {
         let x = number(&lane, "x1");
         assert!(number(&lines[0], "x1") < x && x < number(&lines[0], "x2"));
     }
-    assert!(diagram.contains("stable: no faults, accurate timeouts"));
+    assert!(diagram.contains("the system stabilises: no more faults"));
 }
 
 #[test]

@@ -163,3 +163,22 @@ fn a_cycle_without_faults_gets_no_advice_on_crashes_and_losses() {
     assert_contains(&text, &["`ModelCheck::with_strong_fairness`"]);
     assert!(!text.contains("partial_synchrony"), "{text}");
 }
+
+#[test]
+fn safety_alone_ignores_the_livelock() {
+    assert_eq!([election("check").0, election("check --safety").0], [1, 0]);
+}
+
+#[test]
+fn the_default_memory_as_a_flag_overrides_the_limit_of_the_builder() {
+    with_captured_output(|| {
+        let check = quorate_checker::actors(crate::scripted::random(1))
+            .deadlock_free(|_, _| true)
+            .memory_limit(1);
+        let status = |line: &str| check.clone().main_with_args(line.split(' '));
+        assert_eq!(
+            ["p check", "p check --memory 8192"].map(status),
+            [3.into(), 0.into()]
+        );
+    });
+}

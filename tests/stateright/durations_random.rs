@@ -12,7 +12,7 @@ use crate::integer_clocks::{Answer, Question, answer};
 use crate::scripted::{Do, On, Scripted, Scripts, lossy};
 
 /// Three actors with three states each. A message causes only higher ones, so every exchange ends.
-fn random_model(random: &mut fastrand::Rng) -> Scripts {
+pub fn random_model(random: &mut fastrand::Rng) -> Scripts {
     let mut actor = |me: usize| {
         let spans = [0, 1].map(|_| (random.u16(1..4), random.u16(..3)));
         let messages = (0..3).map(On::Message);

@@ -33,6 +33,7 @@ mod symmetry;
 mod synchrony;
 mod tabled;
 mod three_models;
+mod verdicts;
 mod view;
 
 fn property<'a>(report: &'a CheckReport, name: &str) -> &'a PropertyReport {

@@ -818,3 +818,58 @@ fn a_report_does_not_depend_on_the_number_of_threads() {
         assert_eq!(one, three);
     }
 }
+
+#[test]
+fn a_counter_that_ends_after_205_timeouts_reaches_its_goal() {
+    let mut case = Case::new(&[0], &[(0, 205, TICK, &[]), (0, ANY, TICK, &[Increment])]);
+    case.client.bound = Some(1);
+    let goal =
+        Condition::eventually_always(|_, state: &State| value(&state.processes[0]) == Some(205));
+    let report = case.with("ends", goal).check(Search::Subsumption);
+    assert_eq!(property(&report, "ends").holds, Some(true), "{report:?}");
+}
+
+#[test]
+fn a_merged_search_that_a_limit_stops_names_the_invariants_that_it_suspects() {
+    let below =
+        |most| Condition::always(move |_, state: &State| value(&state.processes[0]) < Some(most));
+    let case = Case::new(&[0], &[(0, ANY, TICK, &[Increment])])
+        .with("low", below(2))
+        .with("high", below(60_000));
+    let report = case.check_with(&settings(Search::Merging).with_states_max(20));
+    let is_suspected = |name| {
+        property(&report, name)
+            .reason
+            .concat()
+            .contains("A merged state violates it")
+    };
+    assert_eq!(
+        ["low", "high"].map(is_suspected),
+        [true, false],
+        "{report:?}"
+    );
+}
+
+#[test]
+fn a_step_property_says_that_it_is_checked_only_before_stabilisation() {
+    let case = pair(&[(0, 0, TICK, &[Become(1)])], keeps(0, 1));
+    let report = from_tuples(&case.with("steps", Condition::every_step(|_, _, _, _| true)));
+    assert_eq!(
+        property(&report, "steps").reason,
+        ["Checked only before stabilisation."]
+    );
+}
+
+#[test]
+fn an_invariant_that_prefers_one_of_24_arrangements_does_not_pass() {
+    let mut case = Case::new(&[0; 4], &[(0, ANY, TICK, &[Increment])]).symmetric();
+    case.client.bound = Some(3);
+    for values in [[1, 3, 0, 2], [2, 1, 0, 3]] {
+        let differs =
+            Condition::always(move |_, state| !(0..4).all(|it| has(state, it, values[it])));
+        for search in [Search::Subsumption, Search::Full] {
+            let report = case.clone().with("other", differs.clone()).check(search);
+            assert_eq!(report.outcome(), Outcome::NotAsExpected, "{search:?}");
+        }
+    }
+}

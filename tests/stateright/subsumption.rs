@@ -318,9 +318,10 @@ fn random_models_have_the_verdicts_of_the_full_search() {
         {
             let full = check(seed, Search::Full).0;
             for name in ["safe", "never falls by two", "settles", "leaves"] {
+                let [reduced, full] = [&reduced, &full].map(|it| property(it, name));
                 assert_eq!(
-                    property(&reduced, name).holds,
-                    property(&full, name).holds,
+                    (reduced.holds, reduced.vacuous),
+                    (full.holds, full.vacuous),
                     "seed {seed}: {name}"
                 );
             }

@@ -340,6 +340,15 @@ fn random_check(seed: u64) -> Check {
     }
     let check = actors(peers(count, rules))
         .always("somebody is not told", move |_, told| told.len() < count)
+        .invariant("levels are close", |it| {
+            it.each_pair(|own| own.0, |one, other| *one < other + 2)
+        })
+        .invariant("nobody remembers a told one", |it| {
+            it.each_actor(
+                |own| own.1,
+                |peer, told| peer.is_none_or(|id| !told.contains(&id)),
+            )
+        })
         .every_change("levels rise", |before, after| before.0 <= after.0)
         .sometimes("two remember one", |all, _| {
             !all.iter().filter_map(|it| it.1).all_unique()
@@ -419,5 +428,61 @@ fn reports_do_not_depend_on_the_number_of_threads() {
             format!("{} {counts:?} {runs:?}", results(&report))
         });
         assert_eq!(one, four, "seed {seed}");
+    }
+}
+
+#[test]
+fn one_slow_timer_refutes_the_symmetry_of_four_or_five_actors() {
+    for (count, slow) in iproduct!(4..=5, 0..4) {
+        let check = || {
+            let rules = [
+                ((0, On::Start), vec![Do::Set(1, 1)]),
+                ((0, On::Timer(0)), vec![Do::Become(1), Do::Set(100, 100)]),
+                ((1, On::Timer(0)), vec![Do::Become(2)]),
+            ];
+            let mut model = peers(count, rules.into()).max_crashes(0);
+            model.actors[slow]
+                .rules
+                .get_mut(&(0, On::Timer(0)))
+                .unwrap()[1] = Do::Set(900, 900);
+            timed(model).interchangeable(0..count).with_liveness(|it| {
+                it.eventually_always(GOAL, |all| all.iter().all(|it| it.1.0 == 2))
+                    .within(milliseconds(500))
+            })
+        };
+        assert_refuted(check, "differs from its image");
+    }
+}
+
+#[test]
+fn a_property_that_prefers_one_of_24_arrangements_refutes_the_symmetry() {
+    for levels in (0..4).permutations(4).step_by(5) {
+        let check = || {
+            let mut rules = BTreeMap::from([((0, On::Start), vec![Do::Set(1, 1)])]);
+            rules.extend(
+                (0..3).map(|it| ((it, On::Timer(0)), vec![Do::Become(it + 1), Do::Set(1, 1)])),
+            );
+            let levels = levels.clone();
+            actors(peers(4, rules))
+                .always("other", move |all, _| {
+                    all.iter().map(|it| it.0).ne(levels.clone())
+                })
+                .partial_synchrony()
+                .interchangeable(0..4)
+        };
+        assert_refuted(check, "'other' prefers an actor");
+    }
+}
+
+#[test]
+fn a_view_that_prefers_an_actor_refutes_the_symmetry() {
+    for id in (0..3).map(Id::from) {
+        let check = || {
+            let check = actors(recruiting()).invariant("other", |it| {
+                it.each_actor(move |own| own.1 != Some(id), |is_other, _| *is_other)
+            });
+            check.partial_synchrony().interchangeable(0..3)
+        };
+        assert_refuted(check, "'other' prefers an actor");
     }
 }

@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-const CHECKER: [&str; 6] = [
+const CHECKER: [&str; 7] = [
     "properties",
     "search",
     "reports",
     "families",
     "explorer",
     "cli",
+    "builder",
 ];
 const SYSTEM: [&str; 7] = [
     "environment",

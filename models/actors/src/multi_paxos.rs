@@ -14,7 +14,6 @@
 //! of the servers stays down. So is safety, with fewer than five servers.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
@@ -22,7 +21,7 @@ use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
-use quorate_checker::{Liveness, Running};
+use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
@@ -137,20 +136,19 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors[0].protocol, new_requests);
 
-    let mut check = quorate_checker::actors(model)
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
         .actor_names(names)
-        .always("one value in each slot", |_, history| {
-            chosen(history).map(|(slot, _)| slot).all_unique()
-        })
-        .always("only proposed values", |_, history| {
-            chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
-        })
+        .invariant("one value in each slot", |it| it.history(agreement))
+        .invariant("only proposed values", |it| it.history(validity))
         // Witnesses show that the bounds leave room for the interesting runs.
-        .sometimes("all servers apply all commands", move |servers, _| {
-            (servers.iter()).all(|it| it.applied.machine.0.len() == usize::from(size.commands))
+        .witness("all servers apply all commands", |it| {
+            it.all_actors(move |own| own.applied.machine.0.len() == usize::from(size.commands))
         });
     if size.ballots > 1 && servers > 1 && size.commands > 0 {
-        check = check.sometimes("a new leader adopts a value", has_adopted);
+        check = check.witness("a new leader adopts a value", |it| {
+            it.some_actor(has_adopted, |has, _| *has)
+        });
     }
 
     let mut check = check
@@ -208,8 +206,16 @@ fn chosen(history: &History) -> impl Iterator<Item = &(Slot, Entry<u8>)> {
     history.iter().filter(|(slot, _)| *slot != SUBMITTED)
 }
 
-fn has_adopted(servers: &[Arc<Server>], _: &History) -> bool {
-    (servers.iter()).any(|it| matches!(&it.role, Role::Leader(own) if own.recovered > it.commit))
+fn agreement(history: &History) -> bool {
+    chosen(history).map(|(slot, _)| slot).all_unique()
+}
+
+fn validity(history: &History) -> bool {
+    chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
+}
+
+fn has_adopted(server: &Server) -> bool {
+    matches!(&server.role, Role::Leader(own) if own.recovered > server.commit)
 }
 
 /// The responses that a server ignores from now on, so that the search can forget them. The checker

@@ -13,14 +13,13 @@
 //! one stay down.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
 use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
-use quorate_checker::{Liveness, Running};
+use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, LossyNetwork};
 
@@ -100,16 +99,23 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         .map(|it| it.index())
         .collect_vec();
 
-    let mut check = quorate_checker::actors(model)
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
         .actor_names(names)
-        .always("agreement", agreement)
-        .always("validity", validity)
+        .invariant("agreement", |it| it.history(agreement))
+        .invariant("validity", |it| it.jointly(proposal, validity))
         // Witnesses show that the bounds leave room for the interesting runs.
-        .sometimes("A is chosen", |_, chosen| chosen.contains(&'A'));
+        .witness("A is chosen", |it| {
+            it.history(|chosen| chosen.contains(&'A'))
+        });
     if size.proposers > 1 {
         check = check
-            .sometimes("B is chosen", |_, chosen| chosen.contains(&'B'))
-            .sometimes("a proposer adopts another's value", adopts_a_value);
+            .witness("B is chosen", |it| {
+                it.history(|chosen| chosen.contains(&'B'))
+            })
+            .witness("a proposer adopts another's value", |it| {
+                it.some_actor(has_adopted, |has, _| *has)
+            });
     }
 
     // A proposer that stays down takes its value with it, so this is no *leads to*.
@@ -136,6 +142,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             let ballot = proposer(state).and_then(Proposer::ballot);
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
         })
+        .spent(is_spent)
         .liveness(
             Liveness::leads_to(
                 "a proposed value leads to a decision",
@@ -172,30 +179,45 @@ fn proposal(state: &State<char>) -> Option<char> {
     proposer(state)?.campaign.map(|(_, value)| value)
 }
 
+/// The responses that a proposer ignores from now on, so that the search can forget them. The checker
+/// verifies this by delivering them to every later state of the proposer.
+fn is_spent(state: &State<char>, message: &MessageOf<Paxos>) -> bool {
+    use quorate::paxos::Message::{Promise, Rejected};
+    let (
+        State::Proposer(own),
+        Message::Peer(it @ (Promise { ballot, .. } | Rejected { ballot, .. })),
+    ) = (state, message)
+    else {
+        return false;
+    };
+    let is_awaited = matches!(
+        (&own.progress, it),
+        (Progress::Preparing { .. }, _) | (Progress::Accepting { .. }, Rejected { .. })
+    );
+    Some(*ballot) < own.ballot() || Some(*ballot) == own.ballot() && !is_awaited
+}
+
 // Safety (§2.1)
 
 /// Only a single value is ever chosen. Votes stay in the network and the learner may restart, so
 /// some run reports each value that a majority has accepted.
-fn agreement(_: &[Arc<State<char>>], chosen: &Chosen) -> bool {
+fn agreement(chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
 
 /// Only a value that has been proposed is chosen: its own proposer has received it.
-fn validity(states: &[Arc<State<char>>], chosen: &Chosen) -> bool {
+fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
     // The proposers have the first ids.
-    let proposals = states.iter().map(|state| proposal(state)).zip('A'..);
-    let proposed: Chosen = proposals
+    let proposed: Chosen = (proposals.iter().zip('A'..))
         .filter_map(|(own, sent)| own.filter(|it| *it == sent))
         .collect();
     chosen.is_subset(&proposed)
 }
 
 /// A proposer asks the acceptors to accept a value that is not its own (P2c).
-fn adopts_a_value(states: &[Arc<State<char>>], _: &Chosen) -> bool {
-    states.iter().any(|state| {
-        let progress = proposer(state).map(|it| &it.progress);
-        matches!(progress, Some(Progress::Accepting { value }) if proposal(state) != Some(*value))
-    })
+fn has_adopted(state: &State<char>) -> bool {
+    let progress = proposer(state).map(|it| &it.progress);
+    matches!(progress, Some(Progress::Accepting { value }) if proposal(state) != Some(*value))
 }
 
 // Liveness (§2.4)

@@ -13,7 +13,6 @@
 //! of the servers stays down. So is safety, with fewer than five servers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
@@ -22,7 +21,7 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{
     self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
 };
-use quorate_checker::{Liveness, Running};
+use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
@@ -34,6 +33,7 @@ use crate::settings::{CLIENT_RETRY, LogSettings};
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
 type Server = raft::State<Register>;
+type Log = raft::Log<u8>;
 
 /// The size of the model.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
@@ -69,15 +69,18 @@ pub struct History {
 }
 
 fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Option<History> {
+    let Message::Output(output) = envelope.msg else {
+        return None;
+    };
     let mut next = history.clone();
-    match *envelope.msg {
-        Message::Output(Output::Leads { term }) => _ = next.leaders.insert((term, envelope.src)),
-        Message::Output(Output::Committed {
+    match *output {
+        Output::Leads { term } => _ = next.leaders.insert((term, envelope.src)),
+        Output::Committed {
             by,
             term,
             first,
             last,
-        }) => {
+        } => {
             // `by` is the server's term, and `term` is that of the entries.
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
@@ -135,20 +138,28 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
     let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
     let new_requests = envelopes(&model.actors[0].protocol, new_requests);
 
-    let mut check = quorate_checker::actors(model)
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
         .actor_names(names)
-        .always("Election Safety", election_safety)
+        .invariant("Election Safety", |it| it.history(election_safety))
         .every_change("Leader Append-Only", leader_append_only)
-        .always("Log Matching", log_matching)
-        .always("Leader Completeness", leader_completeness)
-        .always("State Machine Safety", state_machine_safety)
+        .invariant("Log Matching", |it| it.each_pair(log, log_matching))
+        .invariant("Leader Completeness", |it| {
+            it.each_actor(leader, leader_completeness)
+        })
+        .invariant("State Machine Safety", |it| {
+            it.history(commits_agree).each_pair(applied, machines_agree)
+        })
         // Witnesses show that the bounds leave room for the interesting runs.
-        .sometimes("all servers apply all commands", move |servers, _| {
-            (servers.iter())
-                .all(|it| it.commit > 0 && it.applied.machine.0.len() == usize::from(size.commands))
+        .witness("all servers apply all commands", |it| {
+            it.all_actors(move |own| {
+                own.commit > 0 && applied(own).0.len() == usize::from(size.commands)
+            })
         });
     if size.terms > 1 && servers > 2 {
-        check = check.sometimes("a log conflicts with a committed entry", has_conflict);
+        check = check.witness("a log conflicts with a committed entry", |it| {
+            it.some_actor(log, has_conflict)
+        });
     }
 
     let mut check = check
@@ -223,7 +234,7 @@ fn is_spent(server: &Server, message: &MessageOf<Raft>) -> bool {
 // Safety (Figure 3)
 
 /// At most one leader is elected in each term.
-fn election_safety(_: &[Arc<Server>], history: &History) -> bool {
+fn election_safety(history: &History) -> bool {
     history.leaders.iter().map(|(term, _)| term).all_unique()
 }
 
@@ -239,32 +250,47 @@ fn leader_append_only(before: &Server, after: &Server) -> bool {
 }
 
 /// If two logs have an entry with the same index and term, they are identical up to that index.
-fn log_matching(servers: &[Arc<Server>], _: &History) -> bool {
-    servers.iter().array_combinations().all(|[one, other]| {
-        let pairs = one.log.entries().zip(other.log.entries());
-        (pairs.skip_while(|(its, theirs)| its == theirs))
-            .all(|((term, _), (other_term, _))| term != other_term)
-    })
+fn log_matching(one: &Log, other: &Log) -> bool {
+    let pairs = one.entries().zip(other.entries());
+    (pairs.skip_while(|(its, theirs)| its == theirs))
+        .all(|((term, _), (other_term, _))| term != other_term)
 }
 
 /// An entry that is committed in a term is in the logs of the leaders of all higher terms.
-fn leader_completeness(servers: &[Arc<Server>], history: &History) -> bool {
-    iproduct!(servers, &history.committed).all(|(it, ((index, term), by))| {
-        !leads(it) || it.term <= *by || it.log.term(*index) == Some(*term)
-    })
+fn leader_completeness(leader: &Option<(Term, Log)>, history: &History) -> bool {
+    iproduct!(leader, &history.committed)
+        .all(|((own, log), ((index, term), by))| own <= by || log.term(*index) == Some(*term))
 }
 
-/// No two servers ever commit different entries at one index, and their state machines agree.
-fn state_machine_safety(servers: &[Arc<Server>], history: &History) -> bool {
-    let applied = || servers.iter().map(|it| &it.applied.machine.0);
-    let mut indexes = history.committed.keys().map(|(index, _)| index);
-    indexes.all_unique()
-        && iproduct!(applied(), applied()).all(|(a, b)| a.starts_with(b) || b.starts_with(a))
+/// No two servers ever commit different entries at one index.
+fn commits_agree(history: &History) -> bool {
+    history
+        .committed
+        .keys()
+        .is_sorted_by(|one, next| one.0 < next.0)
 }
 
-fn has_conflict(servers: &[Arc<Server>], history: &History) -> bool {
-    iproduct!(servers, history.committed.keys())
-        .any(|(it, (index, term))| it.log.term(*index).is_some_and(|own| own != *term))
+/// Two servers apply the same commands in the same order.
+fn machines_agree(one: &Register, other: &Register) -> bool {
+    one.0.starts_with(&other.0) || other.0.starts_with(&one.0)
+}
+
+fn has_conflict(log: &Log, history: &History) -> bool {
+    (history.committed.keys()).any(|(index, term)| log.term(*index).is_some_and(|own| own != *term))
+}
+
+// The parts of a server that these properties read
+
+fn log(server: &Server) -> Log {
+    server.log.clone()
+}
+
+fn leader(server: &Server) -> Option<(Term, Log)> {
+    leads(server).then(|| (server.term, log(server)))
+}
+
+fn applied(server: &Server) -> Register {
+    server.applied.machine.clone()
 }
 
 // Liveness

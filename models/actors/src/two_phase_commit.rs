@@ -12,14 +12,13 @@
 //! holds if all processes recover, and must fail if the coordinator stays down.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use clap::Args;
 use itertools::Itertools;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
 };
-use quorate_checker::{Liveness, Running};
+use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
 
@@ -127,17 +126,23 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
     // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
-    let check = quorate_checker::actors(model)
+    let check = ModelCheck::new(model)
+        .stop_early(true)
         .actor_names(names)
-        .always("agreement", agreement)
-        .always("stability", stability)
-        .always("validity", validity)
-        // Witnesses show that the bounds leave room for the interesting runs.
-        .sometimes("all commit", |states, history| {
-            history.decided.len() == states.len() && !history.has(Decision::Abort)
+        .invariant("agreement", |it| it.history(agreement))
+        .invariant("stability", |it| it.history(stability))
+        .invariant("validity", |it| {
+            it.history(move |history| validity(size, history))
         })
-        .sometimes("it aborts although all voted Yes", |states, history| {
-            all_voted_yes(states, history) && history.has(Decision::Abort)
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .witness("all commit", |it| {
+            it.history(move |history| {
+                history.decided.len() > usize::from(size.participants)
+                    && !history.has(Decision::Abort)
+            })
+        })
+        .witness("it aborts although all voted Yes", |it| {
+            it.history(move |history| all_voted_yes(size, history) && history.has(Decision::Abort))
         })
         .partial_synchrony()
         .with_durations()
@@ -179,23 +184,23 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
 // needs accurate timeouts from the start, so `cargo models` checks it.
 
 /// AC1: all processes that reach a decision reach the same one.
-fn agreement(_: &[Arc<State>], history: &History) -> bool {
+fn agreement(history: &History) -> bool {
     let mut pairs = history.decided.iter().array_combinations();
     pairs.all(|[(one, its), (other, theirs)]| one == other || its == theirs)
 }
 
 /// AC2: a process never reverses its decision, even after a crash.
-fn stability(_: &[Arc<State>], history: &History) -> bool {
+fn stability(history: &History) -> bool {
     history.decided.iter().map(|(id, _)| id).all_unique()
 }
 
 /// AC3: the decision is commit only if all participants voted Yes.
-fn validity(states: &[Arc<State>], history: &History) -> bool {
-    !history.has(Decision::Commit) || all_voted_yes(states, history)
+fn validity(size: Size, history: &History) -> bool {
+    !history.has(Decision::Commit) || all_voted_yes(size, history)
 }
 
-fn all_voted_yes(states: &[Arc<State>], history: &History) -> bool {
-    history.voted_yes.len() == states.len() - 1
+fn all_voted_yes(size: Size, history: &History) -> bool {
+    history.voted_yes.len() == usize::from(size.participants)
 }
 
 // Liveness

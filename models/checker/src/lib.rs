@@ -99,8 +99,9 @@
 //! | [`words`], [`svg`] | human-readable text and diagrams |
 //! | [`stateright`] | the version of Stateright that this crate uses |
 
-// The layers, from the bottom up, are `properties`, `search`, `reports`, `families`, `explorer` and
-// `cli`. Each imports only from those below it. `keyed` is independent of them.
+// The layers, from the bottom up, are `properties`, `search`, `reports`, `families`, `explorer`, `cli`
+// and `builder`. Each imports only from those below it. `keyed` is independent of them.
+mod builder;
 pub mod cli;
 pub mod explorer;
 mod families;
@@ -111,7 +112,7 @@ mod search;
 
 pub use stateright;
 
-pub use cli::model_check::{ModelCheck, actors, assert_properties, main};
+pub use builder::{ModelCheck, actors, assert_properties, main};
 pub use families::{check, instances};
 pub use keyed::Keyed;
 pub use properties::validate::validate;
@@ -121,8 +122,8 @@ pub use properties::{
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
 pub use search::actors::{
-    CheckableActor, IdPermutation, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
-    Renaming, Running,
+    CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony, Phased,
+    PhasedAction, Renaming, Running, Witness,
 };
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};

@@ -227,7 +227,9 @@ fn check(
     }
     let watch = Watch::start(model.names().command.to_owned());
     let progress = |progress: &Progress| watch.report(progress);
+    let note_phase = |phase: &str| watch.note_phase(phase);
     let mut settings = Settings::from(search.options());
+    settings.report_phases(&note_phase);
     settings.options.progress = Some(&progress);
     settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;

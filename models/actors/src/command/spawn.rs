@@ -70,6 +70,26 @@ impl Place {
     }
 }
 
+/// Refuses addresses with which the processes would ignore some records in the current directory.
+fn owning_all_records(addresses: Vec<SocketAddrV4>) -> Result<Vec<SocketAddrV4>, String> {
+    let files = std::fs::read_dir(".").map_err(|error| format!("--directory: {error}"))?;
+    let owners = files.filter_map(|it| {
+        it.ok()?
+            .file_name()
+            .to_str()?
+            .strip_suffix(".storage")?
+            .parse()
+            .ok()
+    });
+    match owners.filter(|it| !addresses.contains(it)).min() {
+        None => Ok(addresses),
+        Some(other) => Err(format!(
+            "--directory has the records of {other}, which is not among these processes: use the \
+             earlier --port and size, or another directory"
+        )),
+    }
+}
+
 fn loopback_socket() -> io::Result<UdpSocket> {
     UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))
 }
@@ -80,7 +100,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
     }
     let directory = place.enter()?;
     let cluster = model
-        .cluster(|count| place.addresses(count))
+        .cluster(|count| place.addresses(count).and_then(owning_all_records))
         .inspect_err(|_| {
             if place.directory.is_none() {
                 // It is still empty.

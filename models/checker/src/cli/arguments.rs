@@ -105,10 +105,18 @@ pub fn search(matches: &ArgMatches) -> Search {
     given(matches, SEARCH).copied().unwrap_or(Search::Automatic)
 }
 
-/// Whether `--liveness` is given, before or after the model's name.
-pub fn wants_liveness(check: &ArgMatches) -> bool {
+/// Whether a switch is given, before or after the model's name.
+fn is_set(check: &ArgMatches, id: &str) -> bool {
     let after = check.subcommand().map(|(_, flags)| flags);
-    (std::iter::once(check).chain(after)).any(|flags| given(flags, LIVENESS) == Some(&true))
+    (std::iter::once(check).chain(after)).any(|flags| given(flags, id) == Some(&true))
+}
+
+pub fn wants_liveness(check: &ArgMatches) -> bool {
+    is_set(check, LIVENESS)
+}
+
+pub fn wants_only_safety(check: &ArgMatches) -> bool {
+    is_set(check, "only-safety")
 }
 
 /// Whether `--deep` is given.
@@ -149,6 +157,9 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
         }
         Some(("check", check)) if is_deep(matches) && !properties(check).is_empty() => {
             "checks all properties: omit --property".to_owned()
+        }
+        Some(("check", check)) if is_deep(matches) && wants_only_safety(check) => {
+            "checks all properties: omit --safety".to_owned()
         }
         Some(("check", _)) => return Ok(()),
         Some((command, _)) => format!("applies only to check, not to '{command}'"),
@@ -221,6 +232,7 @@ pub fn limits(matches: &ArgMatches) -> Limits {
     Limits {
         threads: threads(matches),
         memory_max: memory_max(matches),
+        has_memory_flag: matches.value_source("memory") == Some(ValueSource::CommandLine),
         time_max: time_max(matches),
     }
 }

@@ -67,6 +67,8 @@ struct Check<'a> {
     restrictions: &'a [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     symmetry: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    timing: Option<&'a str>,
     #[serde(flatten)]
     seeds: Option<Seeds>,
 }
@@ -113,6 +115,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         settled: &report.settled,
         worst_cases: &report.worst_cases,
         restrictions: &report.restrictions,
+        timing: report.timing,
         symmetry: report.symmetry.as_deref(),
         seeds,
     }

@@ -82,7 +82,7 @@ pub(super) fn count(number: usize) -> String {
 }
 
 /// A number with the singular or plural of a regular noun.
-pub(super) fn counted(number: usize, noun: &str) -> String {
+pub(crate) fn counted(number: usize, noun: &str) -> String {
     match (number, noun.strip_suffix('y')) {
         (1, _) => format!("1 {noun}"),
         (_, Some(stem)) => format!("{} {stem}ies", count(number)),

@@ -27,12 +27,11 @@ mod export;
 pub mod interrupt;
 mod json;
 mod lanes;
-mod layout;
+pub(crate) mod layout;
 mod line;
 mod list;
 mod liveness;
 mod merge;
-pub(crate) mod model_check;
 mod model_help;
 mod output;
 mod part;
@@ -107,9 +106,13 @@ fn dispatch(line: &CommandLine, matches: &ArgMatches) -> Result<Outcome, UsageEr
                 let why = "--liveness needs the default engine: omit --engine";
                 return Err(UsageError(why.to_owned()));
             }
+            let only_safety = arguments::wants_only_safety(check);
+            if only_safety && arguments::wants_liveness(check) {
+                return Err(UsageError("--safety excludes --liveness".to_owned()));
+            }
             let plan = Plan::of_command(line, check)?.in_tier(matches)?;
             session.check(
-                &plan.with_properties(&arguments::properties(check), engine)?,
+                &plan.with_properties(&arguments::properties(check), only_safety, engine)?,
                 engine,
             )
         }

@@ -102,6 +102,7 @@ impl<'a> Printer<'a> {
                 report.restrictions.join("; ")
             ));
         }
+        report.timing.into_iter().for_each(paragraph);
         (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));
         self.fairness(std::slice::from_ref(report));
         self.findings(report, |_| true);

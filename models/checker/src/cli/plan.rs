@@ -172,23 +172,37 @@ impl<'a> Plan<'a> {
     }
 
     /// Keeps only the wanted properties, and the instances that have one of them.
-    pub fn with_properties(mut self, wanted: &[&str], engine: Engine) -> Result<Self, UsageError> {
-        if wanted.is_empty() {
+    pub fn with_properties(
+        mut self,
+        wanted: &[&str],
+        only_safety: bool,
+        engine: Engine,
+    ) -> Result<Self, UsageError> {
+        if wanted.is_empty() && !only_safety {
             return Ok(self);
         }
         let known = self
             .instances
             .iter()
-            .map(|planned| planned.checkable(engine));
+            .map(|planned| planned.checkable(only_safety, engine));
         let known: Vec<Vec<NameAndTitle>> = known.try_collect()?;
         let all: Vec<NameAndTitle> = known.iter().flatten().copied().unique().collect();
+        if all.is_empty() && only_safety {
+            return Err(UsageError(
+                "--safety leaves no property to check".to_owned(),
+            ));
+        }
         let mut selected = Vec::new();
         for text in wanted {
             selected.extend(matching(text, &all)?);
         }
         for (planned, known) in self.instances.iter_mut().zip(known) {
             let names = known.into_iter().map(|(name, _)| name);
-            planned.properties = Some(names.filter(|name| selected.contains(name)).collect());
+            planned.properties = Some(
+                names
+                    .filter(|name| wanted.is_empty() || selected.contains(name))
+                    .collect(),
+            );
         }
         (self.instances).retain(|planned| planned.properties != Some(Vec::new()));
         self.is_whole = false;
@@ -212,12 +226,18 @@ impl Planned<'_> {
     }
 
     /// The properties that this engine can check.
-    fn checkable(&self, engine: Engine) -> Result<Vec<NameAndTitle>, UsageError> {
+    fn checkable(
+        &self,
+        only_safety: bool,
+        engine: Engine,
+    ) -> Result<Vec<NameAndTitle>, UsageError> {
         let opened = (self.entry).open(Subject::Instance(&self.instance), &self.flags)?;
         let presentation = self.entry.presentation();
         let known = opened.exhibit.claims().into_iter();
         let known = known.filter(|shown| {
-            engine == Engine::Quorate || ["always", "sometimes"].contains(&shown.kind)
+            engine == Engine::Quorate
+                && !(only_safety && crate::reports::report::is_liveness(shown.kind))
+                || ["always", "sometimes"].contains(&shown.kind)
         });
         let names = known.map(|shown| shown.name);
         Ok(names.map(|name| (name, presentation.title(name))).collect())

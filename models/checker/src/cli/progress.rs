@@ -8,6 +8,7 @@ use indicatif::{HumanCount, MultiProgress, ProgressBar, ProgressStyle};
 
 use super::interrupt;
 use crate::properties::Progress;
+use crate::search::distinct::lock;
 
 /// How often a plain line is written.
 const LINE_EVERY: Duration = Duration::from_secs(10);
@@ -33,6 +34,7 @@ pub struct Watch {
     what: String,
     bar: Option<ProgressBar>,
     last_line: Mutex<Instant>,
+    phase: Mutex<String>,
     samples: Mutex<Vec<Progress>>,
 }
 
@@ -51,8 +53,14 @@ impl Watch {
             what,
             bar,
             last_line: Mutex::new(Instant::now()),
+            phase: Mutex::default(),
             samples: Mutex::default(),
         }
+    }
+
+    /// Names the phase of the following reports.
+    pub fn note_phase(&self, phase: &str) {
+        phase.clone_into(&mut lock(&self.phase));
     }
 
     /// Shows how far the search has come.
@@ -61,13 +69,19 @@ impl Watch {
             samples.push(*progress);
         }
         let rate = progress.unique as f64 / progress.elapsed.as_secs_f64().max(f64::MIN_POSITIVE);
-        let line = format!(
-            "{} states, {} per second, frontier {}, depth {}",
-            HumanCount(progress.unique as u64),
-            HumanCount(rate as u64),
-            HumanCount(progress.frontier as u64),
-            progress.depth
-        );
+        let line = match &**lock(&self.phase) {
+            "" => format!(
+                "{} states, {} per second, frontier {}, depth {}",
+                HumanCount(progress.unique as u64),
+                HumanCount(rate as u64),
+                HumanCount(progress.frontier as u64),
+                progress.depth
+            ),
+            phase => format!(
+                "{phase}, {} states generated",
+                HumanCount(progress.generated as u64)
+            ),
+        };
         interrupt::note_progress(format!("{}: {line}", self.what));
         if let Some(bar) = &self.bar {
             bar.set_message(line);

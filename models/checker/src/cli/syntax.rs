@@ -232,7 +232,16 @@ fn mutants(line: &CommandLine) -> Command {
 
 fn check(line: &CommandLine) -> Command {
     let check = Command::new("check").about("Check all models, one model, or one instance");
-    let flags = [liveness_argument(), property_argument(), engine_argument()];
+    let safety = Arg::new("only-safety")
+        .long("safety")
+        .help("Check only safety properties and witnesses")
+        .action(ArgAction::SetTrue);
+    let flags = [
+        liveness_argument(),
+        safety,
+        property_argument(),
+        engine_argument(),
+    ];
     with_checked_models(line, check.args(&flags), &flags)
 }
 

@@ -1,17 +1,19 @@
 //! The searches that a page starts in the background.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use serde::Serialize;
 
 use crate::properties::Progress;
-use crate::reports::exhibit::{Exhibit, Found, FoundVerdict};
-use crate::search::Options;
+use crate::reports::exhibit::{Exhibit, Found, FoundVerdict, Watched};
 use crate::search::distinct::lock;
 use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
+use crate::search::{Options, Settings};
 
 /// The searches of one model.
 pub struct Searches {
@@ -20,6 +22,7 @@ pub struct Searches {
     search: Mutex<Option<Arc<Search>>>,
     /// The verdict on each property, once there is one.
     verdicts: Mutex<Vec<Option<FoundVerdict>>>,
+    worst_cases: Mutex<BTreeMap<&'static str, Duration>>,
 }
 
 /// A background search.
@@ -28,6 +31,7 @@ pub struct Search {
     claim: Option<usize>,
     interrupt: AtomicBool,
     progress: Mutex<Progress>,
+    phase: Mutex<String>,
     /// The result, or the message of a panic.
     found: Mutex<Option<Result<Found, String>>>,
 }
@@ -45,6 +49,10 @@ pub struct SearchView {
     pub verdicts: Vec<Option<FoundVerdict>>,
     #[serde(skip)]
     pub generated: usize,
+    #[serde(skip)]
+    pub phase: String,
+    #[serde(skip)]
+    pub worst_cases: BTreeMap<&'static str, Duration>,
 }
 
 impl Search {
@@ -58,6 +66,7 @@ impl Searches {
         Arc::new(Self {
             exhibit: exhibit.shared(),
             search: Mutex::default(),
+            worst_cases: Mutex::default(),
             verdicts: Mutex::new(vec![None; exhibit.claims().len()]),
         })
     }
@@ -76,20 +85,31 @@ impl Searches {
 
     fn search(&self, search: &Search, limits: Limits) {
         let options = Options {
+            stop_at: search
+                .claim
+                .map(|it| self.exhibit.claimed.properties[it].name),
             interrupt: Some(&search.interrupt),
             progress: Some(&|progress| *lock(&search.progress) = *progress),
             ..limits.options()
         };
-        let exhibit = &self.exhibit;
-        let found = catch_unwind(AssertUnwindSafe(|| exhibit.search(search.claim, &options)));
-        if let Ok(found) = &found {
-            let mut known = lock(&self.verdicts);
-            for (known, found) in known.iter_mut().zip(&found.verdicts) {
-                if found.is_some() {
-                    known.clone_from(found);
-                }
+        let note_phase = |phase: &str| phase.clone_into(&mut lock(&search.phase));
+        let mut settings = Settings {
+            has_memory_flag: limits.has_memory_flag,
+            ..options.into()
+        };
+        settings.report_phases(&note_phase);
+        let note = |found: Found| {
+            for (known, found) in lock(&self.verdicts).iter_mut().zip(found.verdicts) {
+                *known = found.or(known.take());
             }
-        }
+        };
+        let watched = Watched {
+            settings: &settings,
+            early: Some(&note),
+            worst_case: &|name, time| _ = lock(&self.worst_cases).insert(name, time),
+        };
+        let found = catch_unwind(AssertUnwindSafe(|| self.exhibit.typed.search(watched)));
+        found.iter().cloned().for_each(note);
         *lock(&search.found) = Some(found.map_err(|panic| panic_message(&*panic)));
     }
 
@@ -114,6 +134,8 @@ impl Searches {
             seconds: progress.elapsed.as_secs_f64(),
             exhausted: false,
             stopped: None,
+            phase: lock(&search.phase).clone(),
+            worst_cases: lock(&self.worst_cases).clone(),
             verdicts: lock(&self.verdicts).clone(),
         };
         match &*found {

@@ -87,6 +87,7 @@ impl Site {
         let settings = ServerSettings {
             front: Front::Stateright,
             limits: Limits {
+                has_memory_flag: false,
                 threads: options.threads,
                 memory_max: options.memory_max,
                 time_max: options.time_max,

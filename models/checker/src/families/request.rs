@@ -88,6 +88,8 @@ pub struct Report {
     pub worst_cases: Vec<WorstCase>,
     /// What each restriction of an actor model has removed, and which timers never fired.
     pub restrictions: Vec<String>,
+    /// What an actor model assumes about the delay of messages.
+    pub timing: Option<&'static str>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
     /// If the search stopped because its depth kept growing: a run, and the parts that grow.
@@ -114,6 +116,7 @@ impl Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            timing: None,
             growth: Vec::new(),
             steps: run.map(|run| run.steps.len()),
             walks_taken: None,
@@ -242,6 +245,7 @@ impl From<CheckReport> for Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            timing: None,
             growth: Vec::new(),
             steps: None,
             walks_taken: None,
@@ -333,7 +337,7 @@ pub fn search_by_stateright<M: Checkable>(
         _ => StaterightSearch::BreadthFirst,
     };
     (
-        check_erased(Arc::clone(shared), properties, search, &settings.options),
+        check_erased(Arc::clone(shared), properties, search, settings),
         None,
     )
 }

@@ -4,6 +4,7 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::Serialize;
 use stateright::Model;
@@ -15,11 +16,11 @@ use crate::properties::validate::{steps, validate};
 use crate::properties::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
 };
-use crate::search::Options;
 use crate::search::erased::{
     ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
 };
 use crate::search::model_stepper::explore_model;
+use crate::search::{Options, Settings};
 
 /// A property as the Explorer shows it.
 #[derive(Clone, Debug, Serialize)]
@@ -138,7 +139,17 @@ pub(crate) trait Typed: Send + Sync {
     fn limit(&self, state: &ErasedState) -> Option<&'static str>;
     fn is_overdue(&self, state: &ErasedState, property: &str) -> bool;
     fn diagram(&self, run: &Run<ErasedModel>, width: u16, colours: Colours) -> Option<String>;
-    fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found;
+    fn search(&self, watched: Watched<'_>) -> Found;
+}
+
+/// The settings of a search, and the receivers of what [`Found`] cannot express.
+#[derive(Clone, Copy)]
+pub(crate) struct Watched<'a> {
+    pub settings: &'a Settings<'a>,
+    /// Receives the verdicts that are known while the search goes on.
+    pub early: Option<&'a dyn Fn(Found)>,
+    /// Receives the name and the worst-case time of each liveness property that has one.
+    pub worst_case: &'a dyn Fn(&'static str, Duration),
 }
 
 /// A model with its types, and how it is shown.
@@ -152,7 +163,7 @@ struct TypedModel<M: Model, S> {
 
 /// Searches a model for its properties.
 type Search<M> =
-    Box<dyn Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found + Send + Sync>;
+    Box<dyn Fn(&M, &[Property<M>], &[Fairness<M>], Watched<'_>) -> Found + Send + Sync>;
 
 impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
     fn panels(&self, state: &ErasedState) -> Vec<Panel> {
@@ -195,12 +206,8 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
         self.shows.diagram(&self.model, &run, width, colours)
     }
 
-    fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
-        let options = Options {
-            stop_at: claim.map(|claim| self.properties[claim].name),
-            ..options.clone()
-        };
-        (self.search)(&self.model, &self.properties, &self.fairness, &options)
+    fn search(&self, watched: Watched<'_>) -> Found {
+        (self.search)(&self.model, &self.properties, &self.fairness, watched)
     }
 }
 
@@ -266,7 +273,15 @@ impl Exhibit {
         M::Action: Clone + Debug + PartialEq + Send + Sync,
     {
         let model = Arc::new(claimed.model);
-        Self::of_shared(model, claimed.properties, claimed.fairness, shows, search)
+        Self::of_shared(
+            model,
+            claimed.properties,
+            claimed.fairness,
+            shows,
+            move |model, properties, fairness, it| {
+                search(model, properties, fairness, &it.settings.options)
+            },
+        )
     }
 
     /// [`Exhibit::with_search`] for a model that has other owners.
@@ -275,7 +290,7 @@ impl Exhibit {
         properties: Vec<Property<M>>,
         fairness: Vec<Fairness<M>>,
         shows: impl Shows<M>,
-        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], &Options<'_>) -> Found
+        search: impl Fn(&M, &[Property<M>], &[Fairness<M>], Watched<'_>) -> Found
         + Send
         + Sync
         + 'static,
@@ -453,7 +468,13 @@ impl Exhibit {
 
     /// Searches all states, or stops once the property with the index `claim` is decided.
     pub fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
-        self.typed.search(claim, options)
+        let mut settings = Settings::from(options.clone());
+        settings.options.stop_at = claim.map(|claim| self.claimed.properties[claim].name);
+        self.typed.search(Watched {
+            settings: &settings,
+            early: None,
+            worst_case: &|_, _| (),
+        })
     }
 
     pub(crate) fn next(&self, state: &ErasedState) -> Vec<Next> {

@@ -139,7 +139,7 @@ impl PanicReport {
         let mut lines = run.actions();
         match &self.action {
             Some(action) => {
-                let number = lines.len() + 1;
+                let number = run.steps.len() + 1;
                 lines.push(format!("{number:>3}. {action}: the model panics"));
             }
             None if lines.is_empty() => lines.push("in an initial state".to_owned()),

@@ -14,6 +14,10 @@ use crate::properties::validate::steps;
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
 
+/// The text of a longer run has only its first and its last [`SHOWN_OF_LONG`] steps.
+const STEPS_MAX: usize = 2000;
+const SHOWN_OF_LONG: usize = 20;
+
 /// An initial state, and the steps from it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct RunReport {
@@ -82,6 +86,15 @@ impl RunReport {
         for (at, step) in self.steps.iter().enumerate() {
             if self.cycle == Some(at) {
                 lines.push("     The following steps repeat forever:".to_owned());
+            }
+            if self.steps.len() > STEPS_MAX
+                && (SHOWN_OF_LONG..self.steps.len() - SHOWN_OF_LONG).contains(&at)
+            {
+                lines.extend(
+                    (at == SHOWN_OF_LONG)
+                        .then(|| "     … (--format json has all steps)".to_owned()),
+                );
+                continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
             // No action causes the loss on a full link, so the run would be puzzling without it.

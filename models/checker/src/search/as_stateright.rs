@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use stateright::{Model, Path, Property as TheirProperty};
 
@@ -25,6 +25,8 @@ pub struct AsStateright<M: Model> {
     purpose: Purpose,
     /// Once this is true, no state has an action, so that a search ends.
     pub(super) is_stopped: Arc<AtomicBool>,
+    /// How often the boundary has excluded a state.
+    pub(super) excluded: AtomicUsize,
 }
 
 /// The part of Stateright that the model is given to.
@@ -77,6 +79,7 @@ impl<M: Model> AsStateright<M> {
             claims,
             purpose,
             is_stopped: Arc::default(),
+            excluded: AtomicUsize::new(0),
         }
     }
 
@@ -166,6 +169,10 @@ where
     }
 
     fn within_boundary(&self, state: &M::State) -> bool {
-        self.model.within_boundary(state)
+        let is_within = self.model.within_boundary(state);
+        if !is_within {
+            self.excluded.fetch_add(1, Ordering::Relaxed);
+        }
+        is_within
     }
 }

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use stateright::{Model, Path};
 
-use super::Options;
+use super::Settings;
 use super::stateright_engine::{StaterightSearch, check_with_stateright};
 use crate::properties::{
-    Checkable, Condition, Exploration, Fairness, OnCase, OnState, OnStep, Panic, Property, Run,
-    Verdict,
+    Checkable, Condition, End, Exploration, Fairness, OnCase, OnState, OnStep, Panic, Property,
+    Run, Verdict,
 };
 
 /// A model whose states and actions are of types that only it knows.
@@ -55,7 +55,17 @@ impl<T: Any + Debug + Hash + PartialEq + Send + Sync> StateValue for T {
     }
 }
 
+impl ErasedState {
+    pub(crate) fn new(value: impl StateValue) -> Self {
+        Self(Arc::new(value))
+    }
+}
+
 impl<V: Value + ?Sized> Erased<V> {
+    pub(crate) fn as_any(&self) -> &dyn Any {
+        V::as_any(&self.0)
+    }
+
     /// The value.
     ///
     /// # Panics
@@ -252,7 +262,7 @@ pub(crate) fn check_erased<M: Checkable>(
     model: Arc<M>,
     properties: &[Property<M>],
     search: StaterightSearch,
-    options: &Options<'_>,
+    settings: &Settings<'_>,
 ) -> Exploration<M> {
     let model = ErasedModel::new(model);
     // Stateright has no others.
@@ -261,15 +271,21 @@ pub(crate) fn check_erased<M: Checkable>(
         matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
     });
     let erased: Vec<_> = of_states.map(erased_claim).collect();
-    let found = check_with_stateright(model, &erased, search, options);
+    let found = check_with_stateright(model, &erased, search, &settings.options);
+    let is_decided = found.exhausted()
+        || matches!(found.end, End::Boundary(_)) && settings.decides_within_boundary;
     let verdicts = found.verdicts.into_iter().map(|verdict| {
         let name = verdict.property.name;
         let property = properties.iter().find(|property| property.name == name);
+        let (property, witness) = (
+            property.expect("it is one of them"),
+            verdict.witness.as_ref(),
+        );
         Verdict {
-            property: property.expect("it is one of them").clone(),
-            answer: verdict.answer,
-            is_vacuous: verdict.is_vacuous,
-            witness: verdict.witness.as_ref().map(revealed_run),
+            is_vacuous: is_decided
+                && found.progress.unique == 0
+                && matches!(property.condition, Condition::Always(_)),
+            ..Verdict::new(property.clone(), witness.map(revealed_run), is_decided)
         }
     });
     Exploration {

@@ -10,6 +10,7 @@ pub struct Limits {
     pub threads: usize,
     /// In bytes.
     pub memory_max: usize,
+    pub has_memory_flag: bool,
     pub time_max: Option<Duration>,
 }
 
@@ -19,6 +20,7 @@ impl Default for Limits {
         Self {
             threads: options.threads,
             memory_max: options.memory_max,
+            has_memory_flag: false,
             time_max: options.time_max,
         }
     }

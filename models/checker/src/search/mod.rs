@@ -3,9 +3,10 @@
 //! | job | modules |
 //! | --- | --- |
 //! | safety | `explore`, on `stepper`, `visited` and `fingerprint` |
-//! | steppers | `model_stepper` for any model, on `identities`; `actors` for an `ActorModel` |
+//! | steppers | `model_stepper` for any model, on `identities` |
+//! | the searches of an `ActorModel` | `actors` |
 //! | liveness | `liveness`, on `components` and `graph` |
-//! | liveness from every tuple | `synchronous` |
+//! | fair cycles after stabilisation, also for `System` | `synchronous` |
 //! | reductions | `quotient`, `subsumption` |
 //! | random walks | `simulate`, `together` |
 //! | Stateright's searches | `stateright_engine`, on `as_stateright` and `erased` |

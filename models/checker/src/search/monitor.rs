@@ -1,10 +1,12 @@
 //! The limits of one search, and its reports of progress.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::Mutex;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use super::Settings;
+use super::distinct::lock;
 use super::memory_limit::MemoryLimit;
+use super::{Listener, Settings};
 use crate::properties::{End, Progress};
 
 /// How often progress is reported.
@@ -13,11 +15,18 @@ pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
 /// Measures a search against its settings.
 #[derive(Debug)]
 pub struct Monitor<'a> {
-    settings: &'a Settings<'a>,
+    pub(crate) settings: &'a Settings<'a>,
     memory: MemoryLimit,
     start: Instant,
+    status: Mutex<Status>,
+}
+
+#[derive(Debug, Default)]
+struct Status {
+    progress: Progress,
+    phase: String,
+    transient: usize,
     reported: Duration,
-    is_halted: AtomicBool,
 }
 
 impl<'a> Monitor<'a> {
@@ -27,14 +36,36 @@ impl<'a> Monitor<'a> {
             settings,
             memory: MemoryLimit::starting_now(settings.options.memory_max),
             start: Instant::now(),
-            reported: Duration::ZERO,
-            is_halted: AtomicBool::new(false),
+            status: Mutex::default(),
         }
     }
 
-    /// Stops the threads whose results are not needed, as an interruption does.
-    pub(crate) fn halt(&self) {
-        self.is_halted.store(true, Ordering::Relaxed);
+    /// Notes the counts and the phase of a search with several phases. The first has no name.
+    pub(crate) fn enter(&self, progress: Progress, phase: String) {
+        let mut status = lock(&self.status);
+        (status.progress, status.phase) = (progress, phase);
+        drop(status);
+        self.count(0);
+    }
+
+    /// Counts states that a phase has generated but not kept, and reports if a report is due.
+    pub(crate) fn count(&self, states: usize) {
+        let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
+        status.transient += states;
+        if let Some(report) = self.settings.options.progress
+            && elapsed >= status.reported + REPORT_EVERY
+        {
+            status.reported = elapsed;
+            let generated = status.progress.generated + status.transient;
+            if let Some(Listener(note)) = self.settings.phases {
+                note(&status.phase);
+            }
+            report(&Progress {
+                generated,
+                elapsed,
+                ..status.progress
+            });
+        }
     }
 
     pub(crate) fn elapsed(&self) -> Duration {
@@ -44,8 +75,10 @@ impl<'a> Monitor<'a> {
     /// The limit that stops a search with so many states, which is known to hold so many bytes.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
         let options = &self.settings.options;
-        let mut flags = options.interrupt.into_iter().chain([&self.is_halted]);
-        if flags.any(|flag| flag.load(Ordering::Relaxed)) {
+        if options
+            .interrupt
+            .is_some_and(|flag| flag.load(Ordering::Relaxed))
+        {
             Some(End::Interrupted)
         } else if options.time_max.is_some_and(|time| self.elapsed() >= time) {
             Some(End::Time)
@@ -62,11 +95,6 @@ impl<'a> Monitor<'a> {
     /// Sets the elapsed time of `progress`, and reports it if a report is due.
     pub fn report(&mut self, progress: &mut Progress) {
         progress.elapsed = self.elapsed();
-        if let Some(report) = self.settings.options.progress
-            && progress.elapsed >= self.reported + REPORT_EVERY
-        {
-            self.reported = progress.elapsed;
-            report(progress);
-        }
+        self.enter(*progress, String::new());
     }
 }

@@ -208,6 +208,12 @@ impl<M: Comparable> Quotient<M> {
             && (!is_asked || commutes(&other) && commutes(&class.state))
     }
 
+    /// Whether two states are witnesses of the same properties.
+    #[doc(hidden)]
+    pub fn agree(&self, [one, other]: [&M::State; 2], claims: &[Property<Self>]) -> bool {
+        self.shown_by(one, claims) == self.shown_by(other, claims)
+    }
+
     /// Lifts a property to the quotient. A state predicate is evaluated on the canonical form, so
     /// its result does not depend on which state was found first. A step predicate is evaluated on
     /// a step of the original model.

@@ -88,21 +88,40 @@ pub struct Settings<'a> {
     /// Whether random walks show the step properties each action that has no next state, as a
     /// stuttering step.
     pub(crate) judges_stuttering: bool,
-    pub(crate) violations: Option<Listener<'a>>,
+    /// Whether the user has chosen the memory limit, which then overrides that of a builder.
+    pub(crate) has_memory_flag: bool,
+    /// Receives the name of a violated safety property, and whether the property was expected to
+    /// hold. One check may report a property several times.
+    pub(crate) violations: Option<Listener<Violations<'a>>>,
+    /// Receives the phase of the search before each report of progress.
+    pub(crate) phases: Option<Listener<Phases<'a>>>,
 }
 
-/// Receives the name of a violated safety property, and whether the property was expected to hold.
-/// One check may report a property several times.
-#[derive(Clone, Copy)]
-pub(crate) struct Listener<'a>(pub &'a (dyn Fn(&'static str, bool) + Sync));
+type Violations<'a> = &'a (dyn Fn(&'static str, bool) + Sync);
+type Phases<'a> = &'a (dyn Fn(&str) + Sync);
 
-impl Debug for Listener<'_> {
+#[derive(Clone, Copy)]
+pub(crate) struct Listener<F>(pub F);
+
+impl<F> Debug for Listener<F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Listener")
     }
 }
 
-impl Settings<'_> {
+impl<'a> Settings<'a> {
+    /// Lets a function receive the phase of the search before each report of progress.
+    #[doc(hidden)]
+    pub fn report_phases(&mut self, to: Phases<'a>) {
+        self.phases = Some(Listener(to));
+    }
+
+    /// A limit that suits the default of 8 GiB, and rises in proportion to a higher memory limit.
+    #[doc(hidden)]
+    pub fn scaled_by_memory(&self, limit: usize) -> usize {
+        limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8
+    }
+
     /// Lowers the state limit to at most `states_max`.
     #[doc(hidden)]
     #[must_use]
@@ -180,7 +199,9 @@ impl<'a> From<Options<'a>> for Settings<'a> {
             names_nondeterminism: false,
             comparison: Comparison::WhileMemoryLasts,
             judges_stuttering: false,
+            has_memory_flag: false,
             violations: None,
+            phases: None,
         }
     }
 }

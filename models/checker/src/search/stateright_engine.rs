@@ -30,9 +30,9 @@ pub enum StaterightSearch {
     DepthFirst,
 }
 
-/// Visits every reachable state within the model's boundary, with one of Stateright's checkers. The
-/// result does not say whether the boundary excluded a state. Only state properties get a verdict,
-/// and a witness need not be a shortest one.
+/// Visits every reachable state within the model's boundary, with one of Stateright's checkers. Only
+/// state properties get a verdict, and a witness need not be a shortest one. If the boundary excludes
+/// a state, the search ends with [`End::Boundary`], and a property without a witness is undecided.
 ///
 /// A search that is interrupted or reaches a limit is not exhaustive. If the model panics, no
 /// property is decided. Only the panic message is reported, because Stateright does not record the
@@ -104,6 +104,11 @@ where
                 }
             }
         }
+    }
+    if let (End::Exhausted, excluded @ 1..) =
+        (end, checker.model().excluded.load(Ordering::Relaxed))
+    {
+        end = End::Boundary(excluded);
     }
     let progress = Progress {
         unique: checker.unique_state_count(),

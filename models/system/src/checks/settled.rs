@@ -166,6 +166,7 @@ pub(super) fn note_coverage(
         let line = match outline.kind {
             _ if outline.name == SAME_STEPS => continue,
             Kind::Always if !evaluated.contains(&index) => ONLY_BEFORE,
+            Kind::EveryStep => ONLY_BEFORE,
             Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
             _ => continue,
         };

@@ -20,6 +20,8 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
+    /// The properties that merged states violate, if a limit leaves no time to confirm that.
+    pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
@@ -44,6 +46,7 @@ pub(super) fn explore<'a>(
     let mut notes = Notes {
         tuples: subsumed.kept.tuples(),
         shortened: Vec::new(),
+        suspected: Vec::new(),
         liveness: settled::Notes::default(),
     };
     let mut verdicts = Vec::new();
@@ -90,6 +93,17 @@ pub(super) fn explore<'a>(
     if let Some(liveness) = &subsumed.liveness {
         let parts = (model, properties, fairness);
         notes.liveness = settled::add_verdicts(parts, liveness, mode, &mut verdicts);
+    }
+    if mode == Mode::Merging && subsumed.end != End::Exhausted {
+        let later = Vec::from_iter(subsumed.liveness.iter().flat_map(|it| it.suspects()));
+        let suspected = properties
+            .iter()
+            .enumerate()
+            .filter(|(at, it)| match it.condition {
+                Condition::Always(_) | Condition::EveryStep(_) => subsumed.witnesses[*at].is_some(),
+                _ => later.contains(at),
+            });
+        notes.suspected.extend(suspected.map(|(_, it)| it.name));
     }
     if let Some(deepest) = subsumed.grown {
         let run = (mode != Mode::Merging).then(|| beginning(model, &subsumed, deepest));

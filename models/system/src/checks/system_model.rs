@@ -25,6 +25,8 @@ use crate::ids::subsumption::admission::{Declined, admit};
 use crate::model::shown::Processes;
 use crate::reductions::reduction::{self, Forgetful, INTERCHANGEABLE, KIND, SPENT};
 
+const SUSPECTED: &str = "A merged state violates it, but the search stopped before it could confirm \
+    that. --search subsumption looks for a run.";
 const SHORTENED: &str =
     "This run was shortened by removing steps. --search full finds a shortest one.";
 const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without symmetry.";
@@ -188,12 +190,21 @@ fn run_on_ids<'a>(
     if let Some(Notes {
         tuples,
         shortened,
+        suspected,
         liveness,
     }) = notes
     {
         let verdicts = report.check.properties.iter_mut();
         for verdict in verdicts.filter(|verdict| shortened.contains(&verdict.name)) {
             verdict.reason.insert(0, SHORTENED.to_owned());
+        }
+        for verdict in report
+            .check
+            .properties
+            .iter_mut()
+            .filter(|it| suspected.contains(&it.name))
+        {
+            verdict.reason.push(SUSPECTED.to_owned());
         }
         liveness.add_to(&mut report);
         report.note_subsumption(tuples, mode == Some(Mode::Merging));

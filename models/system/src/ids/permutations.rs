@@ -1,6 +1,6 @@
 //! The permutations of interchangeable processes.
 
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use itertools::Itertools;
 use quorate::protocol::{Permutation, ProcessId, ProcessSet};
@@ -19,6 +19,9 @@ pub struct Symmetry {
     pub sorting: Memo<Ranks, Id>,
     /// The number of states in the orbits that were counted.
     pub states: AtomicUsize,
+    /// The number of images on which the properties were compared, and whether one differed.
+    pub compared: AtomicUsize,
+    pub differs: AtomicBool,
     /// The names of the liveness properties, which are not checked on orbits.
     pub left_out: Vec<&'static str>,
 }
@@ -54,6 +57,8 @@ impl Symmetry {
             interchangeable,
             sorting: Memo::default(),
             states: AtomicUsize::new(0),
+            differs: AtomicBool::new(false),
+            compared: AtomicUsize::new(0),
             left_out,
         }
     }

@@ -238,6 +238,8 @@ impl Session<'_> {
             };
             let announce = |property, expected| news.on_violation(property, expected);
             let mut settings = self.settings(&progress);
+            let note_phase = |phase: &str| watch.note_phase(phase);
+            settings.report_phases(&note_phase);
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {

@@ -95,6 +95,7 @@ impl<'a> Session<'a> {
             caches_properties: self.caches_properties,
             fails_fast: self.fails_fast,
             states_max: arguments::states_max(self.matches),
+            has_memory_flag: arguments::limits(self.matches).has_memory_flag,
             ..options.into()
         }
     }

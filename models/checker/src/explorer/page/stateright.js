@@ -50,6 +50,36 @@
 
   Reflect.set(window, "Status", StatusWithVerdicts);
 
+  /**
+   * The step that the address takes after a run, unless the page shows all steps after that run.
+   * @param {string} run
+   * @returns {string | undefined}
+   */
+  function stepAfter(run) {
+    const [path = "", query] = location.hash.slice("#/steps".length).split("?");
+    const later = path.startsWith(`${run}/`) ? path.slice(run.length + 1).split("/") : [];
+    return later.length === Number(new URLSearchParams(query).get("offset")) ? undefined : later[0];
+  }
+
+  // Stateright's page would load every alternative to every step of a run, each with a diagram.
+  /** @type {Map<string, string>} */
+  const singleSteps = new Map();
+  const plainFetch = window.fetch.bind(window);
+  window.fetch = (address, options) => {
+    const run = typeof address === "string" ? /^\/\.states(\/.+)/.exec(address)?.[1] : undefined;
+    const step = run && stepAfter(run);
+    if (!run || !step) return plainFetch(address, options);
+    singleSteps.set(run, step);
+    return plainFetch(`/.step${run}/${step}`);
+  };
+  addEventListener("hashchange", () => {
+    for (const [run, step] of singleSteps) {
+      if (stepAfter(run) === step) continue;
+      singleSteps.delete(run);
+      Reflect.get(window, "Step")._NEXT_STEPS[run] = undefined;
+    }
+  });
+
   // A long list of properties must not push the actions off the screen.
   document.querySelector("h3 + ul")?.setAttribute("style", "max-height: 32vh; overflow-y: auto");
 

@@ -126,6 +126,11 @@ impl StaterightPage {
             search: self.searches.view(),
             titles,
         };
+        // `/.step/RUN/N` is step N of `/.states/RUN`. Each of the others has a whole diagram too.
+        let single = path
+            .strip_prefix("/.step/")
+            .and_then(|it| it.rsplit_once('/'));
+        let path = &single.map_or(path.to_owned(), |(run, _)| format!("/.states/{run}"));
         let mut answered = Self::answered(self.client.get(self.at(path)).call()?)?;
         if path == "/app.js" {
             answered.body.extend(SCRIPT.as_bytes());
@@ -135,6 +140,9 @@ impl StaterightPage {
             && let Ok(mut steps) = serde_json::from_slice::<Vec<Value>>(&answered.body)
         {
             verdicts.add_to(run, &mut steps);
+            steps.retain(|step| {
+                single.is_none_or(|(_, index)| step["actionIndex"].as_u64() == index.parse().ok())
+            });
             answered.body = Value::from(steps).to_string().into_bytes();
         }
         Ok(answered)

@@ -12,6 +12,7 @@ use crate::reports::address::RunNumbers;
 use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, FoundVerdict, ShownClaim};
 use crate::reports::shown::Colours;
+use crate::reports::times::milliseconds;
 
 pub struct Verdicts<'a> {
     pub exhibit: &'a Exhibit,
@@ -58,6 +59,11 @@ impl Verdicts<'_> {
         self.search.exhausted || self.search.stopped.is_some()
     }
 
+    fn is_bounded(&self) -> bool {
+        let stop = self.search.stopped.as_deref().and_then(Stop::of_released);
+        matches!(stop, Some(Stop::Depth(_) | Stop::Search(End::Boundary(_))))
+    }
+
     fn summary(&self, listed: &Listed<'_>) -> String {
         let Listed(property, Some(verdict)) = listed else {
             return match (self.search.running, self.has_ended()) {
@@ -82,25 +88,26 @@ impl Verdicts<'_> {
             (_, true) if verdict.run.is_some() && listed.expectation() == "Eventually" => {
                 " (worst run)"
             }
-            _ if verdict.run.is_none() && !self.search.exhausted => " within the bound",
+            _ if verdict.run.is_none() && self.is_bounded() => " within the bound",
             _ => "",
         };
-        format!("{text}{note}")
+        match self.search.worst_cases.get(property.name) {
+            Some(time) => format!("{text} within {}{note}", milliseconds(*time)),
+            None => format!("{text}{note}"),
+        }
     }
 
     /// The response of `/.status`. Stateright's format cannot say *undecided*, so `verdicts` adds a
     /// text for each property.
     pub fn status(&self, model: &str) -> Value {
         let search = &self.search;
-        let stop = search.stopped.as_deref().and_then(Stop::of_released);
-        let is_bounded = matches!(stop, Some(Stop::Depth(_) | Stop::Search(End::Boundary(_))));
         let target: Option<RunNumbers> = (search.claim)
             .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref()?.parse().ok());
         json!({
             "is_running": search.running,
             // The counterexample of a mutant, which the page opens.
             "opens": target.map(|run| run.for_stateright().to_string()),
-            "done": search.exhausted || is_bounded,
+            "done": search.exhausted || self.is_bounded(),
             "model": model,
             "state_count": search.generated,
             "unique_state_count": search.states,
@@ -111,7 +118,7 @@ impl Verdicts<'_> {
             "recent_path": match &search.stopped {
                 Some(why) => format!("The search stopped {why}."),
                 None if search.exhausted => "The search visited every state.".to_owned(),
-                None if search.running => "Searching".to_owned(),
+                None if search.running => format!("Searching {}", search.phase).trim_end().to_owned(),
                 None => "“Run to completion” checks the properties.".to_owned(),
             },
         })

@@ -34,6 +34,20 @@ impl Text {
         }
         Self(text)
     }
+
+    /// Replaces each `Id(N)` of an actor by that actor's name.
+    pub fn with_names(&self, names: &[String]) -> Self {
+        let mut parts = self.0.split("Id(");
+        let mut text = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let is_whole = !text.ends_with(|it: char| it.is_alphanumeric() || it == '_');
+            let id = part.split_once(')').filter(|_| is_whole);
+            let named =
+                id.and_then(|(id, rest)| Some([names.get(id.parse::<usize>().ok()?)?, rest]));
+            text.extend(named.unwrap_or(["Id(", part]));
+        }
+        Self(text)
+    }
 }
 
 impl Debug for Text {

@@ -222,6 +222,7 @@ impl Narrator {
         if let (Some(old), Some(new)) = (&before.history, &next.history)
             && old != new
         {
+            let [old, new] = &[old, new].map(|it| it.with_names(&self.names));
             let fields = changed_fields(old, new).unwrap_or_else(|| vec![format!("{old} → {new}")]);
             effects.extend(fields.iter().map(|field| format!("history: {field}")));
         }
@@ -243,7 +244,10 @@ impl Narrator {
             network = network.with(Fact::new(name, messages.collect_vec()));
         }
         panels.push(network);
-        let history = |history| Panel::around("history").with(Fact::new("", Value::of(history)));
+        let history = |history: &Text| {
+            Panel::around("history")
+                .with(Fact::new("", Value::of(&history.with_names(&self.names))))
+        };
         panels.extend(state.history.as_ref().map(history));
         panels
     }

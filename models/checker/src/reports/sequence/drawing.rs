@@ -343,7 +343,8 @@ fn draw_turning_point(
         TurningPoint::DeadEnd => "quorate-dead-end",
     };
     let (left, right) = (APPLICATION - 20, layout.width - SIDE);
-    svg.line(class, (left, band.first), (right, band.first));
+    let above = band.first - LINE * 2 / 3;
+    svg.line(class, (left, above), (right, above));
     let text = format!("{class}-text");
     for (row, line) in (0..).zip(layout.label(turning_point)) {
         let at = (APPLICATION + INDENT, band.first + row * LINE);

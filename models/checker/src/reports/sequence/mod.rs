@@ -130,7 +130,7 @@ impl TurningPoint {
         match self {
             Self::Partition(sides) => format!("partition: {sides}"),
             Self::Healing => "the partition heals".to_owned(),
-            Self::Stabilisation => "stable: no faults, accurate timeouts".to_owned(),
+            Self::Stabilisation => "the system stabilises: no more faults".to_owned(),
             Self::Cycle => "the steps below repeat forever".to_owned(),
             Self::DeadEnd => "the run stutters forever".to_owned(),
         }

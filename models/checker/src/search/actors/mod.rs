@@ -1,55 +1,51 @@
-//! The search of Stateright's `ActorModel` on ids.
+//! The searches of Stateright's `ActorModel`. `ARCHITECTURE.md` follows one check through them.
 //!
-//! Millions of states share a few thousand local states, envelopes and histories. Each of these gets
-//! an id, by `==`. Networks get none, because there are about as many as states. The model's own
-//! `next_state` computes each distinct step of an actor once, and `network` moves the envelopes.
+//! | module | job |
+//! | --- | --- |
+//! | `model` | defines the runs and the properties under partial synchrony |
+//! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
+//! | `asynchronous` | finds every tuple before stabilisation, by subsumption |
+//! | `stable` | searches the runs after stabilisation from each tuple |
+//! | `verdicts` | replays each finding in the `model` |
+//! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
+//! | `full` | visits every state, if a condition of the reductions fails |
+//!
+//! # Terms
+//!
+//! * A *local state* is one actor's state, timers, storage and pending random choices.
+//! * A *tuple* is a local state for each actor and the history: a state without its messages.
+//! * A *configuration* is a tuple after stabilisation, with the actors that stay down.
+//! * An *exchange* is the sequence of deliveries between two timeouts, which takes no time. A
+//!   *cascade* is an exchange that never ends.
+//! * A state or a step *shows* a property if it violates an invariant or satisfies a witness.
 
-use stateright::actor::ActorModel;
+mod asynchronous;
+mod full;
+mod ids;
+mod model;
+mod phases;
+mod plan;
+mod reduced;
+mod stable;
+mod verdicts;
 
-use super::Settings;
-use super::explore::explore_with;
-use super::model_stepper::explore_model;
-use crate::properties::{Condition, Exploration, Parts, Property};
-
-mod network;
-mod parts;
-mod renaming;
-mod span;
-mod stepper;
-mod synchrony;
-mod table;
-pub mod tuples;
-mod typed;
-
-use parts::Tables;
-pub use parts::{CheckableActor, History};
-pub use renaming::{IdPermutation, Renaming};
-use stepper::ActorStepper;
-pub use synchrony::{
+pub use full::{explore_actors, explore_timed};
+pub use model::renaming::{IdPermutation, Renaming};
+pub use model::scopes::{Clause, Invariant, Scopes, Witness};
+pub use model::types::{CheckableActor, History};
+pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
     Restrictions, Running,
 };
+pub use reduced::{Early, explore_actor_tuples, explore_tuples};
+pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 
-/// Has the counts and verdicts of [`explore_model`].
-pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
-    parts @ (model, properties, fairness): Parts<'_, ActorModel<A, C, H>>,
-    settings: &Settings<'_>,
-) -> Exploration<ActorModel<A, C, H>> {
-    // A step property needs a typed copy of every successor, so ids would save nothing.
-    let is_of_steps = |it: &Property<_>| {
-        matches!(
-            it.condition,
-            Condition::EveryStep(_) | Condition::SomeStep(_)
-        )
-    };
-    if !properties.iter().any(is_of_steps) {
-        let tables = Tables::default();
-        let stepper = || ActorStepper::new(parts, &tables);
-        let found = explore_with(model, properties, fairness, settings, &stepper);
-        // The stepper has another order of actions, so it cannot name the one that panicked.
-        if found.panic.is_none() {
-            return found;
-        }
+/// Why a model needs a search with fewer reductions.
+#[derive(Debug)]
+pub struct Declined(pub String);
+
+impl Declined {
+    fn new(why: &str) -> Self {
+        Self(why.to_owned())
     }
-    explore_model(parts, None, settings)
 }

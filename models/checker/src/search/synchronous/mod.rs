@@ -19,9 +19,6 @@ pub use cycles::Trace;
 pub use tarjan::{Class, Edge, Node};
 use tarjan::{Component, Digraph, Tarjan};
 
-/// A longer run without a repeated state suggests that the graph is infinite.
-pub(crate) const DEPTH_MAX: usize = 20_000;
-
 /// One bit for each property.
 pub type Mask = u64;
 
@@ -50,6 +47,11 @@ pub trait Synchronous {
 
     /// The properties whose goal is due, but false in a state.
     fn pending(&self, state: Node) -> Mask;
+
+    /// The search gives up on a longer run without a repeated state.
+    fn depth_max(&self) -> usize {
+        usize::MAX
+    }
 }
 
 /// The most timeouts, and the most campaigns, while a goal is due. Those with a [`Class`] do not
@@ -163,9 +165,9 @@ impl<S: Synchronous> Digraph for Judge<'_, S> {
         if self.found.waits.len() < size {
             self.found.waits.resize(size, None);
         }
-        match depth {
-            ..DEPTH_MAX => self.system.steps(state, edges),
-            _ => Err(Stop::Grows),
+        match depth < self.system.depth_max() {
+            true => self.system.steps(state, edges),
+            false => Err(Stop::Grows),
         }
     }
 

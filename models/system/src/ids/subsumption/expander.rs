@@ -162,7 +162,8 @@ impl<'a> Steps<'a> {
                 .symmetry()
                 .others((number / PERMUTE_EVERY + number % PERMUTE_EVERY).into())
         };
-        if permutes && let Some(at) = others().next() {
+        let count = if number < SAMPLE_FIRST { usize::MAX } else { 1 };
+        for at in permutes.then(others).into_iter().flatten().take(count) {
             let mut other = State::from_slice(tuple);
             system.permute(tuple, at, &mut other);
             self.catalogue.permute(messages, at, &mut self.image);

@@ -105,7 +105,12 @@ pub fn search<'a>(
 ) -> Result<Subsumed<'a>, Declined> {
     let methods = admission::admit(subject, count)?;
     let threads = 0..settings.options.threads.max(1);
-    let liveness = Liveness::new(subject, count, threads.len(), mode != Mode::Merging)?;
+    let liveness = Liveness::new(
+        subject,
+        count,
+        (threads.len(), settings),
+        mode != Mode::Merging,
+    )?;
     let mut search = Search {
         monitor: Monitor::start(settings),
         transient: AtomicUsize::new(0),

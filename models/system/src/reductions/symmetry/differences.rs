@@ -13,9 +13,6 @@ use crate::model::{Application, System};
 use crate::processes::process::{Happening, InternedProcess};
 use crate::processes::{Envelope, Event};
 
-/// Under so many permutations each step is compared, chosen by the contents of the process: of 3 interchangeable processes these are all.
-const ASKED: usize = 5;
-
 type Difference = Result<(), Vec<String>>;
 
 impl<P, A> System<P, A>
@@ -56,7 +53,7 @@ where
         if steps.is_empty() {
             return Ok(());
         }
-        for at in system.symmetry().others(record.hash).take(ASKED) {
+        for at in system.symmetry().others(record.hash) {
             let other_id = system.permuted_process(id, at);
             let [process, other] = [id, other_id].map(|id| self.stores.processes.get(id));
             let differ = |what: String| {
@@ -159,7 +156,7 @@ where
     /// Compares the application's requests, and what it remembers, with those under other permutations.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
-        for at in system.symmetry().others(record.hash).take(ASKED) {
+        for at in system.symmetry().others(record.hash) {
             let (to, other_id) = (self.permutation(at), system.permuted_view(id, at));
             let [view, other] = [id, other_id].map(|id| self.views.get(id));
             let differ = |what| {

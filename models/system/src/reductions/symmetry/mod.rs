@@ -1,19 +1,14 @@
-//! Symmetry reduction: states that differ only in which of some interchangeable processes is which are taken for one.
+//! Symmetry reduction (Ip and Dill, *Better verification through symmetry*, 1996).
 //!
-//! Such states are an *orbit* of the group of permutations of these processes (Ip, Dill: *Better verification through symmetry*, Formal Methods in
-//! System Design 9, 1996). A search visits one state of each orbit, and counts the others: a state has as many as the group has permutations, divided
-//! by those that leave it as it is.
+//! An *orbit* is a set of states that differ only by a permutation of interchangeable processes.
 //!
-//! # What is claimed, and how that is checked
-//!
-//! The reduction is right if protocol, application and claims do not prefer any of these processes: a step of a state that is permuted is the permuted
-//! step. Ids are permuted by [`Permute`], which sees neither arithmetic with ids nor an order that follows them. So the code is asked:
-//!
-//! * At the end of a search, `differences` steps each process that was found in the place of others, with each thing that has happened to it: under all
-//!   permutations of up to 3 interchangeable processes, and under 5 if there are more. The outcome must be the permuted outcome. Likewise for the
-//!   application's requests, and for what it remembers.
-//! * During a search, each claim about states must say the same of two states of each orbit, and two states of one orbit in eight must have the same
-//!   steps ([`SAME_STEPS`]). That covers the environment, and what processes do together.
+//! * **Claim:** one state of each orbit suffices.
+//! * **Condition:** the protocol, the application and the properties commute with each permutation.
+//!   [`Permute`] cannot see arithmetic on ids or their order, so the code may break this.
+//! * **Check:** after the search, `differences` repeats each step of a process and of the application
+//!   under every permutation. During the search, [`SAME_STEPS`] compares the state properties on all
+//!   states of the first orbits, and on two states of each later one. For one orbit in eight, it also
+//!   compares the transitions.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -31,6 +26,9 @@ use crate::processes::Process;
 use crate::processes::other_words::hold_back_of;
 
 mod differences;
+
+/// The full search compares the properties on every image of a state, up to this many images in all.
+const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).
 pub trait Permutable:
@@ -102,6 +100,7 @@ where
                 // A search asks this once of each orbit.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
+                    && agrees_with_images(orbits, state.canonical(), &claims)
             },
             Reads::Everything.into()
         )),
@@ -112,6 +111,37 @@ where
         properties,
         fairness: fairness.into_iter().map(of_classes).collect(),
     }
+}
+
+fn agrees_with_images<P, A>(
+    orbits: &Quotient<System<P, A>>,
+    state: &SystemState<P, A>,
+    properties: &[Property<Quotient<System<P, A>>>],
+) -> bool
+where
+    P: Permutable + 'static,
+    A: Application<P, View: Permute> + 'static,
+    System<P, A>: Comparable<State = SystemState<P, A>>,
+{
+    let system = orbits.model.on_ids();
+    let Symmetry {
+        compared,
+        differs,
+        permutations,
+        ..
+    } = system.symmetry();
+    // The replay of a counterexample must see the difference again.
+    if compared.load(Relaxed) > IMAGES_MAX && !differs.load(Relaxed) {
+        return true;
+    }
+    compared.fetch_add(permutations.len(), Relaxed);
+    let [own, mut image] = [(); 2].map(|()| orbits.model.ids_of(state));
+    let agrees = (1..permutations.len()).all(|at| {
+        system.permute(&own, at, &mut image);
+        orbits.agree([state, &orbits.model.typed(&image)], properties)
+    });
+    differs.fetch_or(!agrees, Relaxed);
+    agrees
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {

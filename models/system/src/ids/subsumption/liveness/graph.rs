@@ -1,4 +1,4 @@
-//! The quiescent states after stabilisation, and the leaps between them.
+//! The quiescent states after stabilisation, and the exchanges between them.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,17 +14,18 @@ use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
 
-/// A run with so many timeouts and no repeated state suggests that the graph is infinite.
-pub const TIMEOUTS_MAX: u16 = 200;
+/// A run with so many timeouts and no repeated state suggests that the graph is infinite. The
+/// number rises with the memory limit.
+pub const TIMEOUTS_MAX: usize = 1000;
 /// Beyond this depth, only a few states are expanded at a time, so that such a run is found soon.
 const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// `None` stands for the states in the middle of a leap, if they say more than its two ends.
+    /// `None` stands for the states in the middle of an exchange, if they say more than its two ends.
     place: Option<Place>,
     due: Mask,
-    /// The quiescent state from which it was found, and the number of leaps from its start.
+    /// The quiescent state from which it was found, and the number of exchanges from its start.
     parent: Option<Node>,
     depth: u16,
     edges: Range<usize>,
@@ -44,7 +45,7 @@ pub struct Graph {
     places: HashMap<Place, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
-    /// By the index of an invariant: the first state that violates it, or has a leap that does.
+    /// By the index of an invariant: the first state that violates it, or has an exchange that does.
     pub violations: BTreeMap<usize, Node>,
 }
 
@@ -107,51 +108,53 @@ impl Graph {
         &mut self,
         goals: &Goals<'_>,
         runners: &mut [Runner<'_>],
+        timeouts_max: u16,
         limit: &(dyn Fn(usize, usize) -> Option<End> + Sync),
     ) -> Result<Option<Unfinished>, Declined> {
         while let Some(&newest) = self.unexpanded.last() {
             let size = match self.vertices[newest as usize].depth {
                 ..USUAL_DEPTH => 4096,
-                TIMEOUTS_MAX.. => return Ok(Some(Unfinished::Grows(newest))),
+                depth if depth > timeouts_max => return Ok(Some(Unfinished::Grows(newest))),
                 _ => 4,
             };
             if let Some(end) = limit(self.states(), 0) {
                 return Ok(Some(Unfinished::Limit(end)));
             }
             let batch = (self.unexpanded).split_off(self.unexpanded.len().saturating_sub(size));
-            let leaps = map_chunks(runners, (&batch, CHUNK), |runner, nodes| {
+            let exchanges = map_chunks(runners, (&batch, CHUNK), |runner, nodes| {
                 let places = nodes
                     .iter()
                     .filter_map(|it| self.vertices[*it as usize].place);
                 places
                     .map(|place| {
                         (
-                            runner.leaps(place, &|visits| limit(self.states(), visits)),
+                            runner.exchanges(place, &|visits| limit(self.states(), visits)),
                             runner.take_violated(),
                         )
                     })
                     .collect::<Vec<_>>()
             })?;
-            for (&from, (leaps, violated)) in batch.iter().zip(leaps.into_iter().flatten()) {
+            for (&from, (exchanges, violated)) in batch.iter().zip(exchanges.into_iter().flatten())
+            {
                 for index in violated {
                     self.violations.entry(index).or_insert(from);
                 }
-                let leaps = match leaps {
-                    Ok(leaps) => leaps,
+                let exchanges = match exchanges {
+                    Ok(exchanges) => exchanges,
                     Err(Trouble::Limit(end)) => return Ok(Some(Unfinished::Limit(end))),
                     Err(trouble) => return Ok(Some(Unfinished::At(from, trouble))),
                 };
-                let mut edges = Vec::with_capacity(leaps.len());
-                for leap in leaps {
-                    let mut to = self.node(leap.to, Some(from));
-                    if leap.due != goals.joined(self.pending(from), leap.to.due) {
-                        to = self.middle(to, leap.due);
+                let mut edges = Vec::with_capacity(exchanges.len());
+                for exchange in exchanges {
+                    let mut to = self.node(exchange.to, Some(from));
+                    if exchange.due != goals.joined(self.pending(from), exchange.to.due) {
+                        to = self.middle(to, exchange.due);
                     }
                     edges.push(Edge {
                         to,
-                        is_timeout: leap.is_timeout,
-                        is_campaign: leap.is_campaign,
-                        class: Some(leap.class),
+                        is_timeout: exchange.is_timeout,
+                        is_campaign: exchange.is_campaign,
+                        class: Some(exchange.class),
                     });
                 }
                 let first = self.edges.len();

@@ -3,7 +3,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | `goals` | evaluates the properties |
-//! | `runner`, on `deliveries` and `turns` | finds the starts of a tuple, and the leaps between quiescent states |
+//! | `runner`, on `deliveries` and `turns` | finds the starts of a tuple, and the exchanges between quiescent states |
 //! | `graph` | collects them, on all threads, for [`SynchronousSearch`] |
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
@@ -76,6 +76,7 @@ pub struct Liveness<'a> {
     is_symmetric: bool,
     /// Whether every kept state is reachable.
     replays: bool,
+    timeouts_max: u16,
     runners: Vec<Runner<'a>>,
     graph: Graph,
     search: SynchronousSearch,
@@ -110,7 +111,7 @@ impl<'a> Liveness<'a> {
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
-        threads: usize,
+        (threads, settings): (usize, &quorate_checker::Settings<'_>),
         replays: bool,
     ) -> Result<Option<Self>, Declined> {
         let goals = guarded(|| Goals::new(subject, count))??;
@@ -118,6 +119,7 @@ impl<'a> Liveness<'a> {
         Ok((!goals.properties.is_empty()).then(|| Self {
             is_symmetric,
             replays,
+            timeouts_max: settings.scaled_by_memory(TIMEOUTS_MAX).min(u16::MAX.into()) as u16 - 1,
             runners: (0..threads)
                 .map(|_| Runner::new(goals.clone(), is_symmetric))
                 .collect(),
@@ -144,6 +146,13 @@ impl<'a> Liveness<'a> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
         findings.chain((self.violations.iter()).map(|(index, run)| (*index, run.is_some())))
+    }
+
+    /// The indexes of the liveness properties that some path violates, confirmed or not.
+    pub fn suspects(&self) -> impl Iterator<Item = usize> {
+        self.findings()
+            .filter(|it| matches!(it.1, Finding::Violated(_)))
+            .map(|it| it.0)
     }
 
     /// The number of quiescent states.
@@ -184,7 +193,12 @@ impl<'a> Liveness<'a> {
                         .map(|it| (self.graph.node(it, None), number)),
                 );
             }
-            let unfinished = match self.graph.complete(&self.goals, &mut self.runners, limit)? {
+            let unfinished = match self.graph.complete(
+                &self.goals,
+                &mut self.runners,
+                self.timeouts_max,
+                limit,
+            )? {
                 Some(Unfinished::Limit(end)) => return Ok(Some(end)),
                 None => origins.iter().find_map(|(start, _)| {
                     let (_, trace) = self.search.visit(*start, &mut self.graph).err()?;
@@ -241,12 +255,12 @@ impl<'a> Liveness<'a> {
             let cycle = replay.follow(graph, trace, bit)?;
             Some((replay, cycle))
         };
-        let to = |node: Node, leaps: usize| {
+        let to = |node: Node, exchanges: usize| {
             let trace = Trace {
                 states: graph
                     .way_to(node)
                     .into_iter()
-                    .take(leaps.saturating_add(1))
+                    .take(exchanges.saturating_add(1))
                     .collect(),
                 cycle: None,
                 classes: Vec::new(),
@@ -279,7 +293,7 @@ impl<'a> Liveness<'a> {
                 })
             }
             Unfinished::Grows(node) => Finding::Refused(
-                format!("After stabilisation, a run has {TIMEOUTS_MAX} timeouts without a repeated state: a term or a counter may grow forever."),
+                format!("After stabilisation, a run has {} timeouts without a repeated state: a term or a counter may grow forever. A higher --memory follows it further.", self.timeouts_max + 1),
                 to(node, SHOWN.0).map(|replay| replay.into_run(None)),
             ),
             Unfinished::At(_, Trouble::Asymmetric | Trouble::Limit(_)) | Unfinished::Limit(_) => {

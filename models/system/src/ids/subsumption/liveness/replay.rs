@@ -17,7 +17,7 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 /// The view may change in the first turns of a cycle, if the search has ignored it.
 const TURNS_MAX: usize = 8;
 
-/// The most states of one leap in which a replay looks for a violation.
+/// The most states of one exchange in which a replay looks for a violation.
 const LEAP_STATES_MAX: usize = 1 << 20;
 
 /// A run in the making.
@@ -110,8 +110,8 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Leaps to a quiescent state, by this class if one is given. If it can, it keeps `bit` due.
-    fn leap(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
+    /// Exchanges to a quiescent state, by this class if one is given. If it can, it keeps `bit` due.
+    fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), due(self.last()), Vec::new()));
@@ -146,7 +146,7 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Goes on to the nearest state within one leap that violates the invariant with this index.
+    /// Goes on to the nearest state within one exchange that violates the invariant with this index.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -176,7 +176,7 @@ impl<'a> Replay<'a> {
         let begins = trace.cycle.unwrap_or(usize::MAX);
         let mut states = trace.states.clone();
         let mut classes = trace.classes.clone();
-        // A cycle may begin and end in the middle of a leap.
+        // A cycle may begin and end in the middle of an exchange.
         let is_late = trace
             .cycle
             .is_some_and(|at| graph.state(states[at]).is_none());
@@ -188,18 +188,18 @@ impl<'a> Replay<'a> {
         for (step, node) in states[1..].iter().enumerate() {
             class = class.or(step.checked_sub(begins).and_then(|at| classes[at]));
             if let Some(state) = graph.state(*node) {
-                let leaps = if step < begins { &mut stem } else { &mut cycle };
-                leaps.push((self.system.tables.list(state), class.take()));
+                let exchanges = if step < begins { &mut stem } else { &mut cycle };
+                exchanges.push((self.system.tables.list(state), class.take()));
             }
         }
-        (stem.iter()).try_for_each(|(target, class)| self.leap(target, *class, bit))?;
+        (stem.iter()).try_for_each(|(target, class)| self.exchange(target, *class, bit))?;
         if trace.cycle.is_none() {
             return Some(None);
         }
         let begins = self.repeat(|replay| {
             replay.take_forgotten();
             cycle.iter().try_for_each(|(target, class)| {
-                replay.leap(target, *class, bit)?;
+                replay.exchange(target, *class, bit)?;
                 replay.take_forgotten();
                 Some(())
             })

@@ -22,7 +22,7 @@ pub struct Place {
 }
 
 /// A timeout or a request, with all deliveries and flushes that it causes.
-pub struct Leap {
+pub struct Exchange {
     pub to: Place,
     /// See [`End`](super::deliveries::End).
     pub due: Mask,
@@ -128,8 +128,8 @@ impl<'a> Runner<'a> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
 
-    pub fn leaps(&mut self, from: Place, limit: Limit<'_>) -> Result<Vec<Leap>, Trouble> {
-        self.with_system(|steps, system| steps.leaps(system, from, limit))
+    pub fn exchanges(&mut self, from: Place, limit: Limit<'_>) -> Result<Vec<Exchange>, Trouble> {
+        self.with_system(|steps, system| steps.exchanges(system, from, limit))
     }
 
     /// The invariants that were violated for the first time since the last call.
@@ -190,13 +190,13 @@ impl Steps<'_> {
         (place, at != 0)
     }
 
-    fn leaps(
+    fn exchanges(
         &mut self,
         system: &IdSystem<'_>,
         from: Place,
         limit: Limit<'_>,
-    ) -> Result<Vec<Leap>, Trouble> {
-        let (tables, mut leaps) = (system.tables, Vec::new());
+    ) -> Result<Vec<Exchange>, Trouble> {
+        let (tables, mut exchanges) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
         let marks = self.deliveries.marks(system, state);
         self.deliveries.check(state, None);
@@ -228,7 +228,7 @@ impl Steps<'_> {
             for (end, due) in &ends? {
                 for &round in &rounds {
                     let (to, permutes) = self.place(system, end, round);
-                    leaps.push(Leap {
+                    exchanges.push(Exchange {
                         to,
                         due: self.deliveries.goals.joined(from.due, *due),
                         class: Class { permutes, ..class },
@@ -240,7 +240,7 @@ impl Steps<'_> {
         }
         match self.deliveries.has_seen_asymmetry {
             true => Err(Trouble::Asymmetric),
-            false => Ok(leaps),
+            false => Ok(exchanges),
         }
     }
 }

@@ -1,0 +1,501 @@
+//! The parts of the builder that only an `ActorModel` has.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::marker::PhantomData;
+use std::sync::Arc;
+use std::time::Duration;
+
+use itertools::Itertools;
+use stateright::Rewrite;
+use stateright::actor::{ActorModel, Id};
+
+use super::ModelCheck;
+use super::runner::{Check, Phases};
+use crate::properties::{Condition, Property};
+use crate::reports::actors::ActorView;
+use crate::search::actors::{
+    CheckableActor, Clause, Durations, Invariant, Liveness, LivenessOf, PartialSynchrony, Renaming,
+    Running, Witness, explore_actor_tuples, explore_timed, explore_tuples,
+};
+use crate::search::as_stateright::AsStateright;
+
+/// Properties that cannot read the network. On a duplicating network, they are checked by
+/// *subsumption*: the search skips a state if another differs from it only by having more messages.
+/// That often makes it a thousand times as small, but its counterexamples need not be shortest.
+///
+/// Every property and the boundary must allow this. Otherwise a note says why the full search runs.
+///
+/// # Panics
+///
+/// Each method that adds a property panics if another has the same name.
+impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    /// Adds an invariant of the actors' states and the history. A crashed actor has the state that
+    /// it had before the crash.
+    #[track_caller]
+    pub fn always(
+        self,
+        name: &'static str,
+        holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.typed(
+            name,
+            Condition::always(move |_: &ActorModel<A, C, H>, it| {
+                holds(&it.actor_states, &it.history)
+            }),
+        )
+    }
+
+    /// Adds a reachability property of the actors' states and the history.
+    #[track_caller]
+    pub fn sometimes(
+        self,
+        name: &'static str,
+        holds: impl Fn(&[Arc<A::State>], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.typed(
+            name,
+            Condition::sometimes(move |_: &ActorModel<A, C, H>, it| {
+                holds(&it.actor_states, &it.history)
+            }),
+        )
+    }
+
+    /// Like [`always`](Self::always), for an invariant that has a *scope*: it is made of conditions
+    /// on the history, on single actors and on pairs of actors. The search evaluates each only
+    /// once for each distinct argument.
+    ///
+    /// ```
+    /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
+    /// # #[derive(Clone, Debug, Hash, PartialEq)]
+    /// # struct State { has_lock: bool }
+    /// # struct Client;
+    /// # impl Actor for Client {
+    /// #     type Msg = (); type Timer = (); type State = State; type Storage = (); type Random = ();
+    /// #     fn on_start(&self, id: Id, _: &Option<()>, _: &mut Out<Self>) -> State { State { has_lock: id == 0.into() } }
+    /// # }
+    /// quorate_checker::actors(ActorModel::new((), ()).actors([Client, Client]))
+    ///     .invariant("mutual exclusion", |it| it.each_pair(|own| own.has_lock, |a, b| !(a & b)))
+    ///     .witness("a client has the lock", |it| it.some_actor(|own| own.has_lock, |has, ()| *has))
+    ///     .assert_properties();
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If it has no condition.
+    #[track_caller]
+    pub fn invariant(
+        self,
+        name: &'static str,
+        make: impl FnOnce(Invariant<A::State, H>) -> Invariant<A::State, H>,
+    ) -> Self {
+        self.scoped(name, make(Invariant(Vec::new(), PhantomData)).0, false)
+    }
+
+    /// Like [`sometimes`](Self::sometimes), with a [scope](Self::invariant).
+    ///
+    /// # Panics
+    ///
+    /// If it has no condition.
+    #[track_caller]
+    pub fn witness(
+        self,
+        name: &'static str,
+        make: impl FnOnce(Witness<A::State, H>) -> Witness<A::State, H>,
+    ) -> Self {
+        self.scoped(
+            name,
+            make(Witness(Invariant(Vec::new(), PhantomData))).0.0,
+            true,
+        )
+    }
+
+    #[track_caller]
+    fn scoped(mut self, name: &'static str, clauses: Vec<Clause>, is_witness: bool) -> Self {
+        assert!(!clauses.is_empty(), "{name:?} has no condition");
+        (self.check.scopes.clauses).extend(clauses.iter().map(|it| (name, it.clone())));
+        let holds = move |states: &[Arc<A::State>], history: &H| {
+            let states = Vec::from_iter(states.iter().map(|it| &**it as &dyn Any));
+            clauses.iter().any(|it| it.is_shown_by(&states, history)) == is_witness
+        };
+        match is_witness {
+            true => self.sometimes(name, holds),
+            false => self.always(name, holds),
+        }
+    }
+
+    /// Adds a property of an actor's state before and after each step that changes it.
+    #[track_caller]
+    pub fn every_change(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&A::State, &A::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let holds = Arc::new(holds);
+        let own = Arc::clone(&holds);
+        (self.check.scopes.clauses)
+            .push((name, Clause::step(move |before, after| !own(before, after))));
+        let condition = Condition::every_step(move |_: &ActorModel<A, C, H>, from, _, to| {
+            let mut pairs = from.actor_states.iter().zip(&to.actor_states);
+            pairs.all(|(before, after)| before == after || holds(before, after))
+        });
+        self.typed(name, condition)
+    }
+
+    /// Declares that the model's own `always` and `sometimes` properties and its boundary read no
+    /// messages. The search compares their results on an empty and a full network, which detects
+    /// most wrong declarations, but not all. The report therefore names the declaration.
+    pub fn ignore_network(mut self) -> Self {
+        self.check.scopes.is_declared = true;
+        self.check.reduce = Some(explore_actor_tuples);
+        self
+    }
+
+    #[track_caller]
+    fn typed(mut self, name: &'static str, condition: Condition<ActorModel<A, C, H>>) -> Self {
+        self.check.scopes.typed.push(name);
+        self.check.reduce = Some(explore_actor_tuples);
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Checks liveness only in the runs that *stabilise*. Add all properties apart from
+    /// [`Liveness`] before this call. Those of states and steps cover the runs up to stabilisation,
+    /// unless you call [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
+    ///
+    /// | | before stabilisation | after it |
+    /// | --- | --- | --- |
+    /// | messages | as the model's network allows | each is delivered once |
+    /// | crashes | as `max_crashes` allows | none; see [`Liveness::tolerating`] |
+    /// | timers | fire at any time | fire only while no message or random choice is pending |
+    /// | bounds and the boundary | apply | are lifted |
+    ///
+    /// After stabilisation, timers fire in *rounds*: none fires again before every timer that is
+    /// [due](ModelCheck::due) has had its turn. [`with_durations`](ModelCheck::with_durations)
+    /// replaces that assumption by the timers' own ranges. An endless exchange of messages is a
+    /// violation.
+    ///
+    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search.
+    /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
+    /// [`interchangeable`](ModelCheck::interchangeable) takes the place of a representative.
+    ///
+    /// This check does not use the search that [`actors`](crate::actors) adds, so it compiles faster
+    /// if it begins with [`ModelCheck::new`].
+    ///
+    /// ```
+    /// # use std::borrow::Cow;
+    /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out, model_timeout};
+    /// use quorate_checker::Liveness;
+    ///
+    /// /// Needs two timeouts in a row, and starts again after a crash.
+    /// struct Job;
+    /// # impl Actor for Job {
+    /// #     type Msg = (); type Timer = (); type State = u8; type Storage = (); type Random = ();
+    /// #     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 { out.set_timer((), model_timeout()); 0 }
+    /// #     fn on_timeout(&self, _: Id, done: &mut Cow<u8>, _: &(), out: &mut Out<Self>) {
+    /// #         *done.to_mut() += 1;
+    /// #         if **done < 2 { out.set_timer((), model_timeout()) }
+    /// #     }
+    /// # }
+    ///
+    /// quorate_checker::actors(ActorModel::new((), ()).actor(Job).max_crashes(1))
+    ///     .always("it does no extra work", |jobs, _| *jobs[0] <= 2)
+    ///     .partial_synchrony()
+    ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2))
+    ///     .assert_properties();
+    /// ```
+    pub fn partial_synchrony(self) -> ModelCheck<PartialSynchrony<A, C, H>> {
+        let old = self.check;
+        let mut model = PartialSynchrony::new(Arc::clone(&old.model));
+        let properties = old.properties.iter().map(|it| model.lift(it)).collect();
+        let mut check = Check::new(model);
+        check.properties = properties;
+        check.fairness = PartialSynchrony::fairness(&old.fairness);
+        check.default_strength = None;
+        check.actor_names = old.actor_names;
+        check.choices = old.choices;
+        check.reduce = Some(explore_tuples);
+        check.phases = Some(Phases {
+            view: ActorView::phased,
+            narrowed: PartialSynchrony::narrowed,
+            deliveries_end: PartialSynchrony::deliveries_end(),
+            postponed: |model| model.postponed.iter().map(|it| it.0).collect(),
+            throughout: |model| &model.throughout,
+            skipped: Vec::new(),
+            had_representative: old.representative.is_some(),
+            restrictions: PartialSynchrony::restrictions,
+            has_symmetry: |model| !model.interchangeable.is_empty(),
+            without_symmetry: |model| {
+                let mut model = model.clone();
+                model.interchangeable.clear();
+                model
+            },
+            explore_timed,
+            orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
+            has_durations: |model| model.durations.is_some(),
+            sets_durations: PartialSynchrony::sets_durations,
+            kinds: old
+                .properties
+                .iter()
+                .map(|it| (it.name, it.condition.kind()))
+                .collect(),
+        });
+        check.scopes = old.scopes;
+        ModelCheck {
+            name: self.name,
+            check,
+        }
+    }
+}
+
+impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    fn model_mut(&mut self) -> &mut PartialSynchrony<A, C, H> {
+        Arc::make_mut(&mut self.check.model)
+    }
+
+    /// Before stabilisation, disables each step that would take an actor's state outside this
+    /// bound. If liveness is checked, the bound may disable only timeouts and recoveries. Each call
+    /// adds a bound.
+    pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
+        self.model_mut().bounds.push(Arc::new(is_within));
+        self
+    }
+
+    /// Lets some timers fire only after stabilisation. Safety then does not cover them. Reports use
+    /// `name` for them, such as "heartbeats". Each call adds timers.
+    pub fn postpone(
+        mut self,
+        name: &'static str,
+        is_postponed: impl Fn(&A::Timer) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut()
+            .postponed
+            .push((name, Arc::new(is_postponed)));
+        self
+    }
+
+    /// Says whether an actor's timer may fire after stabilisation. By default, every timer that is
+    /// set may. An accurate failure detector, for example, is not due while its peer is running.
+    /// After several calls, a timer is due if all of them say so.
+    ///
+    /// [With durations](Self::with_durations), a timer that expires while it is not due starts
+    /// again.
+    pub fn due(
+        mut self,
+        is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut().due.push(Arc::new(is_due));
+        self
+    }
+
+    /// Lets the timers expire within the ranges that `set_timer` gives them, instead of in rounds.
+    /// Each liveness property that holds then has its exact worst-case time.
+    ///
+    /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
+    /// both included. One that was set earlier has any time left, from 0 to `b`. Messages take no
+    /// time, so each exchange of messages ends before the next timeout. That excludes split votes
+    /// and slow links.
+    ///
+    /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`,
+    /// or a duration that is no multiple of the [resolution](Self::resolution). The model's own
+    /// `eventually` properties have no worst case, and their search visits every tick.
+    ///
+    /// ```
+    /// # use std::borrow::Cow;
+    /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
+    /// use std::time::Duration;
+    /// use quorate_checker::Liveness;
+    ///
+    /// const MS: Duration = Duration::from_millis(1);
+    ///
+    /// /// Needs two timeouts of 100 to 150 ms.
+    /// struct Job;
+    /// # impl Actor for Job {
+    /// #     type Msg = (); type Timer = (); type State = u8; type Storage = (); type Random = ();
+    /// #     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> u8 { out.set_timer((), 100 * MS..150 * MS); 0 }
+    /// #     fn on_timeout(&self, _: Id, done: &mut Cow<u8>, _: &(), out: &mut Out<Self>) {
+    /// #         *done.to_mut() += 1;
+    /// #         if **done < 2 { out.set_timer((), 100 * MS..150 * MS) }
+    /// #     }
+    /// # }
+    ///
+    /// let report = quorate_checker::actors(ActorModel::new((), ()).actor(Job))
+    ///     .partial_synchrony()
+    ///     .with_durations()
+    ///     .liveness(Liveness::eventually_always("it is done", |jobs| *jobs[0].1 == 2).within(400 * MS))
+    ///     .assert_properties();
+    /// assert_eq!(report.properties[0].reason, ["within 300 ms of stabilisation; deadline 400 ms"]);
+    /// ```
+    pub fn with_durations(mut self) -> Self {
+        let durations = || Durations::new(Duration::from_millis(1), false);
+        self.model_mut().durations.get_or_insert_with(durations);
+        PartialSynchrony::let_time_pass(&mut self.check.fairness);
+        self
+    }
+
+    /// Implies [`with_durations`](Self::with_durations), and sets the tick of which every duration
+    /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend
+    /// on it.
+    ///
+    /// # Panics
+    ///
+    /// If the tick is zero.
+    #[track_caller]
+    pub fn resolution(mut self, tick: Duration) -> Self {
+        assert!(!tick.is_zero(), "the resolution must be positive");
+        self = self.with_durations();
+        let durations = &mut self.model_mut().durations;
+        *durations = (durations.as_ref()).map(|it| Durations::new(tick, it.orders_links));
+        self
+    }
+
+    /// Assumes that each link delivers its messages in order, as a TCP connection does. The
+    /// assumption applies from the first timeout after stabilisation, and implies
+    /// [`with_durations`](Self::with_durations). The search for an *eventually always* property can
+    /// then skip far more delivery orders. Models with five nodes usually need this.
+    pub fn ordered_links(mut self) -> Self {
+        self = self.with_durations();
+        (self.model_mut().durations.iter_mut()).for_each(|it| it.orders_links = true);
+        self
+    }
+
+    /// Names the messages that an actor in some state ignores from then on, so that subsumption can
+    /// forget them. The search verifies this, and runs again without the hint if it is wrong. To
+    /// ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds
+    /// messages.
+    pub fn spent(
+        mut self,
+        is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.model_mut().spent.push(Arc::new(is_spent));
+        self
+    }
+
+    /// Also checks the invariants and [`every_change`](ModelCheck::every_change) properties after
+    /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the
+    /// crashes of all [`Liveness`] properties. A property that may read the network is skipped, with
+    /// a warning.
+    ///
+    /// That search tracks the history and the crashed actors, and explores every delivery order, so
+    /// it can cost several times as much as liveness. Without [durations](Self::with_durations), it
+    /// needs the full search.
+    pub fn safety_after_stabilisation(mut self) -> Self {
+        let scopes = &self.check.scopes;
+        let (mut covered, mut skipped) = (Vec::new(), Vec::new());
+        for it in &self.check.properties {
+            match it.condition {
+                Condition::Always(_) if scopes.ignores_network(it.name) => covered.push(it.name),
+                Condition::EveryStep(_) if scopes.typed.contains(&it.name) => covered.push(it.name),
+                Condition::Always(_) | Condition::EveryStep(_) => skipped.push(it.name),
+                _ => {}
+            }
+        }
+        (self.check.phases.as_mut().expect("the model has phases")).skipped = skipped;
+        let model = self.model_mut();
+        (model.throughout, model.stabilises) = (covered, true);
+        self
+    }
+
+    /// [`interchangeable_by`](Self::interchangeable_by) with Stateright's [`Rewrite`].
+    #[track_caller]
+    pub fn interchangeable(self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self
+    where
+        A::State: Rewrite<Id>,
+        A::Msg: Rewrite<Id>,
+        A::Timer: Rewrite<Id>,
+        A::Storage: Rewrite<Id>,
+        A::Random: Rewrite<Id>,
+        H: Rewrite<Id>,
+    {
+        self.interchangeable_by(actors, |_| Renaming::by_rewrite())
+    }
+
+    /// Declares that these actors differ only in their ids, as in `.interchangeable_by(0..3, |it|
+    /// it.state(|state, to| state.renamed(to)))`. The search by subsumption then visits one of the
+    /// states that differ only in which actor is which. Verdicts and worst-case times stay the
+    /// same. Each call adds a set of actors.
+    ///
+    /// The search checks that each step and each property is invariant under the permutations. If
+    /// one is not, the report names it, and the search runs again without symmetry. A large search
+    /// with more than six permutations checks the goals and the properties without a
+    /// [scope](ModelCheck::invariant) only on a sample, and says so. At most 720 permutations are used.
+    ///
+    /// # Panics
+    ///
+    /// If an id does not belong to an actor, or is already in another set.
+    #[track_caller]
+    pub fn interchangeable_by(
+        mut self,
+        actors: impl IntoIterator<Item = impl Into<Id>>,
+        renaming: impl FnOnce(Renaming<A, H>) -> Renaming<A, H>,
+    ) -> Self {
+        let set = Vec::from_iter(
+            actors
+                .into_iter()
+                .map(|it| usize::from(it.into()))
+                .sorted()
+                .dedup(),
+        );
+        let (count, model) = (self.check.model.model.actors.len(), self.model_mut());
+        for id in &set {
+            assert!(
+                *id < count,
+                "actor {id} is interchangeable, but the model has only {count} actors"
+            );
+            let is_new = model.interchangeable.iter().all(|it| !it.0.contains(id));
+            assert!(
+                is_new,
+                "actor {id} is in two sets of interchangeable actors"
+            );
+        }
+        model
+            .interchangeable
+            .push((set, renaming(Renaming::default())));
+        self
+    }
+
+    /// Ignores the [interchangeable](Self::interchangeable_by) actors, as `--symmetry false` does.
+    pub fn without_symmetry(mut self) -> Self {
+        self.model_mut().interchangeable.clear();
+        self
+    }
+
+    /// [`liveness`](Self::liveness) for closures without annotations, as in `.with_liveness(|it|
+    /// it.eventually_always("done", |running| running[0].1.done).within(limit))`.
+    #[track_caller]
+    pub fn with_liveness(self, make: impl FnOnce(LivenessOf<A>) -> Liveness<A>) -> Self {
+        self.liveness(make(LivenessOf(PhantomData)))
+    }
+
+    /// Adds a liveness property.
+    ///
+    /// # Panics
+    ///
+    /// If the property has a duplicate name, names an unknown actor, or tolerates more crashed
+    /// actors than `max_crashes`. Also if it has a deadline or a client, and
+    /// [`with_durations`](Self::with_durations) has not been called yet.
+    #[track_caller]
+    pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
+        let property = self.model_mut().add(liveness);
+        self.check.scopes.typed.push(property.name);
+        self.with_property(property)
+    }
+
+    /// Returns a model for Stateright's own checkers. It has the runs before stabilisation, and the
+    /// state properties.
+    pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
+        let model = self.check.narrowed(&self.check.properties, false);
+        let model = model.expect("the model has phases");
+        AsStateright::to_search(model, &self.check.properties)
+    }
+}

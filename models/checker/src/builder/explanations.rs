@@ -1,0 +1,260 @@
+//! Adds reasons and advice to the verdicts on a user's model.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use itertools::Itertools;
+
+use super::runner::Check;
+use super::settling;
+use crate::families::request::Report;
+use crate::properties::{Checkable, DETERMINISTIC, SYMMETRIC, Strength};
+use crate::reports::actors;
+use crate::reports::ending::Stop;
+use crate::reports::report::{CheckReport, PropertyReport, RunReport, WorstCase, is_liveness};
+use crate::search::actors::Facts;
+
+const HAS_DURATIONS: &str = "Tip: this verdict assumes that timers take turns, and ignores their \
+                             durations. `ModelCheck::with_durations` checks those.";
+const NEEDS_ORDER: &str = "The code must not depend on the order of a hash set or a hash map, on a \
+                           clock or on a random number. Use a `BTreeSet` or a `BTreeMap`, or sort.";
+const NO_STEP: &str = "The restrictions remove every step, so only the initial state was checked.";
+const NOBODY_DOWN: &str = "Its list of actors that may stay down is empty.";
+const NO_CRASH: &str = "It tolerates crashes that no run has, because the boundary excludes them.";
+const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
+const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
+                         `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
+const INSTANT: &str =
+    "After stabilisation, messages take no time: they all arrive before the next timeout.";
+const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
+                        on an empty and a full one)";
+
+impl<M: Checkable> Check<M> {
+    /// The fairness under which a run violates a property, and how to assume more.
+    fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
+        let assumed = report.fairness.iter().map(|it| match it.strength {
+            Strength::Weak => format!("{} (weak)", it.name),
+            Strength::Strong => format!("{} (strong)", it.name),
+        });
+        let assumed = match report.fairness.is_empty() {
+            true => "none".to_owned(),
+            false => { assumed }.join("; "),
+        };
+        let advice =
+            |remedy| format!("If the real system cannot run like this, assume more with {remedy}.");
+        let mut note = vec![format!("Fairness assumed: {assumed}.")];
+        let unexpected = report.properties.iter().filter(|it| it.expected);
+        let runs = unexpected.filter_map(|it| it.counterexample.as_ref());
+        let cycles = runs.filter_map(|run| run.steps.get(run.cycle?..));
+        let repeated = cycles.flatten().collect_vec();
+        let remedy = match (&self.actors, self.default_strength) {
+            _ if self.phases.is_some() => return Vec::new(),
+            // Every action but a fault is already fair, so no assumption ends the stuttering.
+            (Some(_), Some(_)) if repeated.is_empty() => return note,
+            (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
+            (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
+            (None, _) if actors::has_actor_actions::<M>() => {
+                "`ModelCheck::actor_state`, which makes the wrapped actors fair"
+            }
+            (None, _) => "`ModelCheck::fairness`",
+        };
+        note.push(advice(remedy));
+        if actors::is_actor_model::<M>() && repeated.into_iter().any(actors::is_fault) {
+            note.push(
+                "If crashes and losses eventually end, call `ModelCheck::partial_synchrony`."
+                    .to_owned(),
+            );
+        }
+        note
+    }
+
+    /// `why_undecided` applies to every property without a verdict.
+    pub(super) fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
+        let fairness = self.fairness_note(report);
+        report.unchecked.retain(|name| *name != SYMMETRIC);
+        for property in &mut report.properties {
+            let mut kinds = self.phases.iter().flat_map(|phases| &phases.kinds);
+            if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
+                property.kind = kind;
+            }
+            // Stateright accepts a goal that holds in every initial state.
+            property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
+            if property.name == SYMMETRIC {
+                (property.kind, property.vacuous) = ("reduction", false);
+            }
+            if property.name == DETERMINISTIC {
+                let last = property
+                    .counterexample
+                    .as_ref()
+                    .and_then(|run| run.steps.last());
+                property.reason.push(match last {
+                    Some(step) => format!(
+                        "This step has different results in equal states: {}.",
+                        step.action
+                    ),
+                    None => "The initial state differs from one call to the next.".to_owned(),
+                });
+                property.reason.push(NEEDS_ORDER.to_owned());
+            }
+            if property.holds.is_none() {
+                property
+                    .reason
+                    .extend(why_undecided.iter().map(ToString::to_string));
+            }
+            let run = property.counterexample.as_ref();
+            if property.expected && run.is_some_and(|run| run.cycle.is_some()) {
+                property.reason.extend(fairness.clone());
+            }
+        }
+    }
+
+    /// Says which runs a safety property that holds, or a witness that is missing, was checked in.
+    pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
+        let Some(phases) = &self.phases else { return };
+        let stabilises = report.has_liveness() || !throughout.is_empty();
+        report.timing = stabilises.then_some(INSTANT);
+        if phases.had_representative {
+            let why = "not used, because `partial_synchrony` needs `ModelCheck::interchangeable` instead of a representative";
+            report.symmetry.get_or_insert_with(|| {
+                eprintln!("note: symmetry is {why}");
+                why.to_owned()
+            });
+        }
+        for property in &mut report.check.properties {
+            let is_absent = match property.kind {
+                "always" | "every step" => property.holds == Some(true),
+                "sometimes" | "some step" => property.holds == Some(false),
+                _ => false,
+            };
+            let scope = match throughout.contains(&property.name) {
+                true => "before and after stabilisation",
+                false => "before stabilisation",
+            };
+            property.reason.extend(is_absent.then(|| scope.to_owned()));
+            if is_absent && phases.skipped.contains(&property.name) {
+                eprintln!(
+                    "warning: {:?} is checked only before stabilisation. {NOT_LATER}",
+                    property.name
+                );
+                property.reason.push(NOT_LATER.to_owned());
+            }
+        }
+    }
+
+    /// Lists what the restrictions have removed from the search of `model`. A pass that they leave
+    /// nothing to check is vacuous.
+    pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
+        let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
+        let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
+        let mut vacuous = Vec::new();
+        if let Some(phases) = self.phases.as_ref().filter(|_| report.exhausted) {
+            let found = (phases.restrictions)(model);
+            removes_all = found.remove_all;
+            vacuous.push((found.tolerate_nobody, NOBODY_DOWN));
+            if report.tuples().is_none() {
+                vacuous.extend([(found.lack_crashes, NO_CRASH), (found.never_due, NEVER_DUE)]);
+            }
+            report.restrictions = found.lines;
+        }
+        for property in (report.check.properties.iter_mut()).filter(|it| it.holds == Some(true)) {
+            let why = match property.kind {
+                "always" | "every step" if removes_all && !throughout.contains(&property.name) => {
+                    NO_STEP
+                }
+                _ if let Some((_, why)) =
+                    vacuous.iter().find(|it| it.0.contains(&property.name)) =>
+                {
+                    why
+                }
+                _ => continue,
+            };
+            property.vacuous = true;
+            property.reason = vec![why.to_owned()];
+        }
+    }
+
+    /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their durations.
+    pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
+        let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
+        let first = report.properties.iter_mut().find(|it| is_decided(it));
+        if let Some((phases, first)) = self.phases.as_ref().zip(first)
+            && !(phases.has_durations)(&self.model)
+            && catch_unwind(AssertUnwindSafe(|| (phases.sets_durations)(&self.model)))
+                .unwrap_or(false)
+        {
+            first.reason.push(HAS_DURATIONS.to_owned());
+        }
+    }
+
+    /// Adds what a search from tuples or with durations has found.
+    pub(super) fn explain_facts(
+        &self,
+        report: &mut Report,
+        facts: &Facts,
+        worst_runs: Vec<(&str, RunReport)>,
+    ) {
+        let view = self.actor_view();
+        let names = view.as_ref().map_or(&[][..], |it| it.names());
+        let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
+        for property in &mut report.check.properties {
+            if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
+                // The first line of a run's description blames a bound.
+                let run = std::mem::take(&mut property.reason).into_iter().skip(1);
+                property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
+                if refusal.is_of_tuples {
+                    property
+                        .reason
+                        .push("--search full does not have this condition.".to_owned());
+                }
+            }
+            if let Some((run, deadline)) = facts.late.iter().find(|it| it.0.name == property.name) {
+                property.reason = vec![settling::late(run, *deadline)];
+            }
+            let Some(settled) = (facts.settled.iter()).find(|it| it.measured.name == property.name)
+            else {
+                continue;
+            };
+            property
+                .reason
+                .push(settling::reason(settled, names, is_ordered));
+            let run = worst_runs
+                .iter()
+                .find(|it| it.0 == property.name)
+                .map(|it| &it.1);
+            if let Some(run) = run.filter(|_| self.choices.flags.worst_run == Some(true)) {
+                property.reason.push("The worst run:".to_owned());
+                property.reason.extend(run.actions());
+            }
+            report
+                .worst_cases
+                .extend(settled.timeouts.is_none().then(|| WorstCase {
+                    property: property.name,
+                    time: settled.measured.time,
+                    deadline: settled.deadline,
+                    run: run.cloned(),
+                }));
+        }
+        let Some(tuples) = facts.tuples else {
+            return;
+        };
+        report.note_subsumption(tuples, false);
+        report.symmetry.clone_from(&facts.symmetry);
+        // The model has replayed a run for every verdict, so none depends on the reduction.
+        if report.stop == Some(Stop::Decided)
+            && let Some(subsumed) = report.check.properties.last_mut()
+        {
+            subsumed.holds = Some(true);
+        }
+        if self.scopes.is_declared {
+            let subsumed = report
+                .properties
+                .last()
+                .expect("a verdict was added")
+                .clone();
+            report.check.properties.push(PropertyReport {
+                name: DECLARED,
+                reason: Vec::new(),
+                ..subsumed
+            });
+        }
+    }
+}

@@ -1,0 +1,385 @@
+//! Checks an existing Stateright model with its own properties.
+
+use std::ffi::OsString;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use derive_where::derive_where;
+use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, LossyNetwork};
+use stateright::{Model, Representative};
+
+use crate::cli::program::Program;
+use crate::families::check::Runner;
+use crate::families::request::{Report, Request};
+use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
+use crate::reports::actors::Actors;
+use crate::reports::exhibit::Exhibit;
+use crate::reports::listed::MutantSummary;
+use crate::reports::presentation::Presentation;
+use crate::reports::report::CheckReport;
+use crate::search::actors::{CheckableActor, explore_actors};
+
+mod actors;
+mod choices;
+mod deadlock;
+mod explanations;
+mod runner;
+mod settling;
+mod symmetry;
+
+use choices::Flags;
+use runner::Check;
+
+/// Prepares the check of an `ActorModel`. It is several times as fast as [`ModelCheck::new`] and
+/// needs less memory, because it knows the model's types. It [stops early](ModelCheck::stop_early).
+///
+/// ```no_run
+/// # use quorate_checker::stateright::actor::ActorModel;
+/// # fn model() -> ActorModel<()> { ActorModel::new((), ()) }
+/// fn main() -> std::process::ExitCode {
+///     quorate_checker::actors(model()).main() // in a test: .assert_properties()
+/// }
+/// ```
+pub fn actors<A, C, H>(model: ActorModel<A, C, H>) -> ModelCheck<ActorModel<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    let mut actors = Actors::<ActorModel<A, C, H>>::typed(|state| state);
+    actors.drops = Some(model.lossy_network == LossyNetwork::Yes);
+    let mut typed = ModelCheck::new(model);
+    typed.check.actors = Some(actors);
+    typed.check.explore = Some(explore_actors);
+    typed.check.progresses = deadlock::of_actors;
+    typed.stop_early(true)
+}
+
+/// Runs the checker's command line on a Stateright model: `check` (the default), `simulate`,
+/// `explore` and `draw`. [`ModelCheck`] says how the model is checked. For an `ActorModel`,
+/// [`actors`] is faster.
+///
+/// ```no_run
+/// # use quorate_checker::stateright::actor::ActorModel;
+/// # fn model() -> ActorModel<()> { ActorModel::new((), ()) }
+/// fn main() -> std::process::ExitCode {
+///     quorate_checker::main(model())
+/// }
+/// ```
+pub fn main<M: Checkable>(model: M) -> ExitCode {
+    ModelCheck::new(model).main()
+}
+
+/// Checks a Stateright model in a test, and returns the report. [`ModelCheck`] says how the model
+/// is checked.
+///
+/// # Panics
+///
+/// If a property is violated or undecided. The message has the counterexample.
+#[track_caller]
+pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
+    ModelCheck::new(model).assert_properties()
+}
+
+/// A Stateright model with its own properties, and with those that you add.
+///
+/// The model's `eventually` properties are decided on all fair runs, including those that end in a
+/// cycle. The verdicts cover the states within the model's boundary: see
+/// [`crate::Settings::decides_within_boundary`].
+///
+/// # Default fairness
+///
+/// A plain model has weak fairness of its whole next-state relation: a run stops only if no action
+/// can change the state. An `ActorModel` has these assumptions instead:
+///
+/// | actions | one class for each | strength |
+/// | --- | --- | --- |
+/// | deliveries | envelope, or link if the network is ordered | weak; strong if the network is lossy |
+/// | timeouts | timer of an actor | weak |
+/// | recoveries | actor | weak |
+/// | random choices | key of an actor | weak |
+///
+/// Drops and crashes never have to happen, but they may repeat forever. Actions are told apart by
+/// `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
+///
+/// ```
+/// use quorate_checker::ModelCheck;
+/// use quorate_checker::stateright::{Model, Property};
+///
+/// struct Clock;
+/// impl Model for Clock {
+///     type State = u8;
+///     type Action = ();
+///     fn init_states(&self) -> Vec<u8> { vec![0] }
+///     fn actions(&self, _: &u8, actions: &mut Vec<()>) { actions.push(()) }
+///     fn next_state(&self, hour: &u8, (): ()) -> Option<u8> { Some((hour + 1) % 24) }
+///     fn properties(&self) -> Vec<Property<Self>> {
+///         vec![Property::eventually("noon", |_, hour| *hour == 12)]
+///     }
+/// }
+///
+/// let report = ModelCheck::new(Clock)
+///     .leads_to("midnight follows noon", |_, hour| *hour == 12, |_, hour| *hour == 0)
+///     .assert_properties();
+/// assert_eq!((report.states.unique, report.properties.len()), (24, 2));
+/// ```
+#[derive_where(Clone)]
+#[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
+pub struct ModelCheck<M: Model> {
+    name: Option<&'static str>,
+    check: Check<M>,
+}
+
+impl<M: Checkable> ModelCheck<M> {
+    /// The model with its own properties and the default fairness.
+    pub fn new(model: M) -> Self {
+        Self {
+            name: None,
+            check: Check::new(model),
+        }
+    }
+
+    /// Names the model in reports. The default is the program's file name.
+    pub fn name(mut self, name: &'static str) -> Self {
+        self.name = Some(name);
+        self
+    }
+
+    /// Names the actors of an `ActorModel`, in the order of their ids. The default is
+    /// `Actor::name`. Further names are for the ids that have no actor, such as a client's.
+    pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.check.actor_names = names.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Adds a property of any kind.
+    ///
+    /// # Panics
+    ///
+    /// If another property has the same name, or after
+    /// [`partial_synchrony`](Self::partial_synchrony).
+    #[track_caller]
+    pub fn property(self, property: Property<M>) -> Self {
+        let name = property.name;
+        assert!(
+            self.check.phases.is_none(),
+            "add {name:?} before the call of `partial_synchrony`"
+        );
+        self.with_property(property)
+    }
+
+    #[track_caller]
+    fn with_property(mut self, property: Property<M>) -> Self {
+        let is_new = self
+            .check
+            .properties
+            .iter()
+            .all(|p| p.name != property.name);
+        assert!(is_new, "two properties are named {:?}", property.name);
+        self.check.properties.push(property);
+        self
+    }
+
+    /// Adds the property that in every fair run, each `trigger` state is a `goal` state or is
+    /// followed by one.
+    ///
+    /// # Panics
+    ///
+    /// If another property has the same name.
+    #[track_caller]
+    pub fn leads_to(
+        self,
+        name: &'static str,
+        trigger: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+        goal: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let condition = Condition::leads_to(
+            1,
+            move |model, state, _| trigger(model, state),
+            move |model, state, _| goal(model, state),
+        );
+        self.property(Property::holds(name, condition))
+    }
+
+    /// Adds the invariant "no deadlock": each state has a step to another state, unless it
+    /// `is_final`. After [`actors`], a drop or a crash does not count as a step.
+    ///
+    /// # Panics
+    ///
+    /// If another property has that name.
+    #[track_caller]
+    pub fn deadlock_free(
+        self,
+        is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let progresses = self.check.progresses;
+        let condition = Condition::always(move |model, state| {
+            is_final(model, state) || progresses(model, state)
+        });
+        // It reads the network, whatever is declared about the other properties.
+        let mut check = self.property(Property::holds("no deadlock", condition));
+        check.check.scopes.reads_network.push("no deadlock");
+        check
+    }
+
+    /// Adds a fairness assumption. The added assumptions replace the default of a plain model. In
+    /// an `ActorModel`, the defaults still apply to the actions that no added assumption covers.
+    pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
+        self.check.fairness.push(fairness);
+        self
+    }
+
+    /// Makes every default assumption strong. An actor that crashes infinitely often then still
+    /// receives its messages and timeouts.
+    pub fn with_strong_fairness(mut self) -> Self {
+        self.check.default_strength = Some(Strength::Strong);
+        self
+    }
+
+    /// Removes the default assumptions.
+    pub fn without_default_fairness(mut self) -> Self {
+        self.check.default_strength = None;
+        self
+    }
+
+    /// Gives a wrapper around an `ActorModel` the default fairness of actors. `project` finds the
+    /// actors in the wrapper's state, as `|(actors, _)| actors` does.
+    pub fn actor_state<A: Actor + 'static, H: Debug + 'static>(
+        mut self,
+        project: fn(&M::State) -> &ActorModelState<A, H>,
+    ) -> Self
+    where
+        M: Model<Action = ActorModelAction<A::Msg, A::Timer, A::Random>>,
+    {
+        self.check.actors = Some(Actors::typed(project));
+        self
+    }
+
+    /// [`symmetry_fn`](Self::symmetry_fn) with Stateright's [`Representative`].
+    pub fn symmetry(self) -> Self
+    where
+        M::State: Representative,
+    {
+        self.symmetry_fn(Representative::representative)
+    }
+
+    /// Visits one of the states that have the same representative, on one thread.
+    /// `--symmetry false` turns this off. So does a liveness property, because symmetry can hide a
+    /// cycle.
+    ///
+    /// An added verdict checks that each state agrees with its representative on the state
+    /// properties and on the number of actions, and that their successors do. That detects many
+    /// wrong symmetries, but not all.
+    pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
+        self.check.representative = Some(representative);
+        self
+    }
+
+    /// Checks only the runs of at most this many steps (`--depth`). Safety then holds within that
+    /// bound. Any other property is undecided unless a run within the bound decides it.
+    pub fn depth(mut self, steps: usize) -> Self {
+        self.check.choices.flags.depth = Some(steps);
+        self
+    }
+
+    /// Whether the search stops once every property has an example or a counterexample
+    /// (`--stop-early`). A liveness property always needs the whole search.
+    pub fn stop_early(mut self, stops: bool) -> Self {
+        self.check.choices.flags.stop_early = Some(stops);
+        self
+    }
+
+    /// Tells states apart only by `Hash`, as Stateright does (`--trust-hash`). This saves time and
+    /// memory, but merges different states that hash alike. [`actors`] does not need it.
+    pub fn trust_hash(mut self) -> Self {
+        self.check.choices.flags.trust_hash = Some(true);
+        self
+    }
+
+    /// Stops the search after this time, unless `--time` is given. Open properties are undecided.
+    pub fn time_limit(mut self, time: Duration) -> Self {
+        self.check.choices.time_max = Some(time);
+        self
+    }
+
+    /// Replaces the default of `--memory`, which is 8 GiB.
+    pub fn memory_limit(mut self, bytes: usize) -> Self {
+        self.check.choices.memory_max = Some(bytes);
+        self
+    }
+
+    /// Stops the search beyond this many states, unless `--stop-at-states` is given.
+    pub fn state_limit(mut self, states: usize) -> Self {
+        self.check.choices.states_max = Some(states);
+        self
+    }
+
+    /// Uses at most this many threads.
+    pub fn thread_limit(mut self, threads: usize) -> Self {
+        self.check.choices.threads_max = Some(threads);
+        self
+    }
+
+    /// Runs the command line with the arguments of this process.
+    pub fn main(self) -> ExitCode {
+        self.program().main()
+    }
+
+    /// Like [`main`](Self::main), for a program that has arguments of its own. `arguments` are the
+    /// program's name and the checker's arguments. Invalid arguments and `--help` end the process.
+    pub fn main_with_args(
+        self,
+        arguments: impl IntoIterator<Item = impl Into<OsString>>,
+    ) -> ExitCode {
+        let arguments = arguments.into_iter().map(Into::into).collect();
+        self.program().main_with_args(arguments)
+    }
+
+    /// Checks every property without printing anything.
+    pub fn check(self) -> CheckReport {
+        self.program().check()
+    }
+
+    /// Checks every property, and returns the report. It [stops early](Self::stop_early) by
+    /// default.
+    ///
+    /// # Panics
+    ///
+    /// If a property is violated or undecided. The message has the counterexample.
+    #[track_caller]
+    pub fn assert_properties(mut self) -> CheckReport {
+        self.check.choices.flags.stop_early.get_or_insert(true);
+        self.program().assert_properties()
+    }
+
+    fn program(self) -> Program<Flags> {
+        Program {
+            name: self.name,
+            parameters: Flags::default(),
+            presentation: Presentation::default(),
+            build: Box::new(move |flags| Ok(Box::new(self.check.with_flags(flags)?))),
+        }
+    }
+}
+
+/// This makes a check an [`AnyModel`](crate::check::AnyModel), which a family can return.
+impl<M: Checkable> Runner for ModelCheck<M> {
+    fn run(&self, request: &Request<'_>) -> Report {
+        self.check.run(request)
+    }
+
+    fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {
+        self.check.open(mutant)
+    }
+}
+
+impl<M: Model> Debug for ModelCheck<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ModelCheck")
+            .field("properties", &self.check.properties)
+            .field("fairness", &self.check.fairness)
+            .finish_non_exhaustive()
+    }
+}

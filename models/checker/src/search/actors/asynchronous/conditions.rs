@@ -1,0 +1,88 @@
+//! Checks that every run stabilises through a tuple with an empty network.
+
+use foldhash::{HashMap, HashSet};
+
+use super::moves::Step;
+use super::steps::Steps;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Event, Input, Part, locals};
+use crate::search::synchronous::cascades::{Cascades, Reaction};
+
+impl Steps {
+    /// Why a run may stabilise in another way than from one of these tuples with an empty network.
+    pub fn failed_condition<'a>(
+        &mut self,
+        mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
+    ) -> Option<String> {
+        if let Some(step) = self.disabled.map(|it| self.cache.model.describe(it)) {
+            return Some(format!(
+                "A bound disables {step}. Bounds may disable only timeouts and restarts."
+            ));
+        }
+        let (reactions, events) = self.reactions();
+        let in_tuples = tuples.clone().flat_map(locals).map(|it| *it as usize);
+        let last = reactions
+            .iter()
+            .flat_map(|it| it.states)
+            .chain(in_tuples)
+            .max()?;
+        let mut cascades = Cascades::new(last + 1, &reactions);
+        let endless = tuples.find_map(|tuple| cascades.endless(locals(tuple)))?;
+        let step = self.cache.model.describe(events[endless]);
+        Some(format!(
+            "Deliveries may never end, because {step} can cause itself."
+        ))
+    }
+
+    /// The deliveries and random choices with their images, and their events by number. A choice
+    /// counts as a message that is sent by the step which leaves it pending.
+    fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {
+        let (mut events, mut numbers) = (Vec::new(), HashMap::default());
+        let (mut reactions, mut seen, cache) = (Vec::new(), HashSet::default(), &mut self.cache);
+        let is_choice = |input: &Input| matches!(input, Input::Choose(_));
+        let (mut choices, actors) = (HashMap::default(), locals(cache.model.initial().0).len());
+        for &Step {
+            from,
+            event: (actor, input),
+            ref outcome,
+        } in &self.all
+        {
+            if !matches!(input, Input::Deliver(_) | Input::Choose(_))
+                || seen.contains(&(from, input))
+            {
+                continue;
+            }
+            let [before, mut caused] = [from, outcome.local].map(|local| {
+                let listed =
+                    || Vec::from_iter(cache.model.inputs(local).into_iter().filter(is_choice));
+                choices.entry(local).or_insert_with(listed).clone()
+            });
+            caused.retain(|choice| is_choice(&input) || !before.contains(choice));
+            let sent = outcome
+                .sent
+                .iter()
+                .filter(|it| cache.model.link(**it).1 < actors);
+            caused.extend(sent.map(|it| Input::Deliver(*it)));
+            for by in cache.group.all() {
+                let states = [from, outcome.local].map(|it| cache.image(Part::Local, it, by));
+                if !seen.insert((states[0], cache.input_image(input, by))) {
+                    continue;
+                }
+                let mut number = |input: &Input| {
+                    *numbers
+                        .entry(cache.input_image(*input, by))
+                        .or_insert_with_key(|image| {
+                            events.push((actor, *image));
+                            events.len() - 1
+                        })
+                };
+                reactions.push(Reaction {
+                    states: states.map(|it| it as usize),
+                    received: number(&input),
+                    sent: caused.iter().map(number).collect(),
+                });
+            }
+        }
+        (reactions, events)
+    }
+}

@@ -1,0 +1,17 @@
+//! The first phase: the runs before stabilisation, on a network that duplicates messages.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `subsumption`, on `moves` and `bits` | keeps only the states with the most messages |
+//! | `prefix`, on `steps` | drives that search, and evaluates the properties |
+//! | `conditions`, `obligations` | check the conditions of the reductions |
+//! | `runs` | rebuilds and shortens the run to a state |
+
+mod bits;
+mod conditions;
+pub mod moves;
+pub mod obligations;
+pub mod prefix;
+mod runs;
+pub mod steps;
+pub mod subsumption;

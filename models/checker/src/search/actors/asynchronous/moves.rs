@@ -1,0 +1,237 @@
+//! Caches all steps of an actor by its local state, its inbox and the history.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use foldhash::HashMap;
+use smallvec::SmallVec;
+
+use super::bits::{self, Slot};
+use crate::search::actors::ids::group::Permutation;
+use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::network::{HISTORY, LOCALS};
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
+
+/// More new messages in one tuple suggest that there is no end to them.
+const ANSWERS_MAX: u32 = 4096;
+
+/// The number of a [`Step`] in its [`Space`].
+pub type StepId = u32;
+
+#[derive(Clone)]
+pub struct Step {
+    pub from: Id,
+    pub event: Event,
+    pub outcome: Arc<Outcome>,
+}
+
+/// The steps that a search may take.
+pub trait Space {
+    fn cache(&mut self) -> &mut Cache;
+    /// The steps that receive this envelope, or those that need none.
+    fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
+    fn step(&self, id: StepId) -> &Step;
+    /// The histories that may follow a step.
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
+    /// Whether the search may forget a message, because its receiver ignores it from now on.
+    fn forgets(&mut self, local: Id, envelope: Id) -> bool;
+}
+
+/// A step that changes the tuple.
+#[derive(Clone, Copy)]
+pub struct Move {
+    pub step: StepId,
+    pub actor: u32,
+    pub local: Id,
+    pub history: Id,
+    /// The number of a set in [`Moves::sets`].
+    pub sent: u32,
+}
+
+/// All that an actor can do with one inbox.
+#[derive(Clone)]
+struct Menu {
+    /// The set of the messages that it can send without changing the tuple.
+    answers: u32,
+    moves: Range<u32>,
+}
+
+#[derive(Default)]
+pub struct Moves {
+    /// Whether messages to no actor stay in the network.
+    pub keeps_all: bool,
+    /// By slot.
+    pub envelopes: Vec<Id>,
+    slots: HashMap<Id, Slot>,
+    /// By permutation and slot.
+    images: Vec<Vec<Option<Slot>>>,
+    /// By actor: the messages to it.
+    inboxes: Vec<Vec<u32>>,
+    /// By local state: the messages that it has forgotten.
+    spent: Vec<Vec<u32>>,
+    pub sets: Lists,
+    /// By step: the set that it sends.
+    sent: HashMap<StepId, u32>,
+    /// The local state, the history and the inbox of each menu.
+    keys: Lists,
+    menus: Vec<Menu>,
+    all: Vec<Move>,
+    key: Vec<u32>,
+    before: Vec<u32>,
+}
+
+impl Moves {
+    pub fn new(actors: usize) -> Self {
+        Self {
+            inboxes: vec![Vec::new(); actors],
+            ..Self::default()
+        }
+    }
+
+    /// `None` if the envelope has no effect while it is in flight.
+    fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
+        let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
+        let is_kept = self.keeps_all || inbox.is_some();
+        let add = || {
+            let slot = self.envelopes.len() as Slot;
+            self.envelopes.push(envelope);
+            inbox.into_iter().for_each(|it| bits::insert(it, slot));
+            slot
+        };
+        is_kept.then(|| *self.slots.entry(envelope).or_insert_with(add))
+    }
+
+    pub fn set_of(&mut self, cache: &Cache, envelopes: &[Id]) -> Vec<u32> {
+        let mut set = Vec::new();
+        let slots = envelopes.iter().filter_map(|it| self.slot(cache, *it));
+        slots.for_each(|slot| bits::insert(&mut set, slot));
+        set
+    }
+
+    #[inline]
+    pub fn permute(
+        &mut self,
+        cache: &mut Cache,
+        network: &[u32],
+        by: Permutation,
+        image: &mut Vec<u32>,
+    ) {
+        image.clear();
+        let mut images = std::mem::take(at(&mut self.images, by.into()));
+        bits::members(network).for_each(|slot| {
+            let known = at(&mut images, slot).get_or_insert_with(|| {
+                let envelope = cache.image(Part::Envelope, self.envelopes[slot as usize], by);
+                self.slot(cache, envelope)
+                    .expect("actors are mapped to actors")
+            });
+            bits::insert(image, *known);
+        });
+        self.images[usize::from(by)] = images;
+    }
+
+    #[inline]
+    fn menu(&mut self, space: &mut dyn Space, tuple: &[Id], actor: usize, network: &[u32]) -> Menu {
+        self.key.clear();
+        self.key.extend([tuple[LOCALS + actor], tuple[HISTORY]]);
+        self.key.extend(
+            network
+                .iter()
+                .zip(&self.inboxes[actor])
+                .map(|(all, own)| all & own),
+        );
+        while self.key.len() > 2 && self.key.pop_if(|last| *last == 0).is_some() {}
+        let number = self.keys.intern(&self.key) as usize;
+        if number == self.menus.len() {
+            self.learn(space, actor as u32);
+        }
+        self.menus[number].clone()
+    }
+
+    /// Adds the menu of `self.key`.
+    fn learn(&mut self, space: &mut dyn Space, actor: u32) {
+        let (key, first) = (std::mem::take(&mut self.key), self.all.len());
+        let (from, before, mut answers) = (key[0], key[1], Vec::new());
+        for slot in bits::members(&key[2..]).map(Some).chain([None]) {
+            let envelope = slot.map(|it| self.envelopes[it as usize]);
+            if let Some((slot, _)) = slot.zip(envelope).filter(|it| space.forgets(from, it.1)) {
+                bits::insert(at(&mut self.spent, from), slot);
+                continue;
+            }
+            for step in space.steps(from, envelope) {
+                let sent = self.sent.get(&step).copied().unwrap_or_else(|| {
+                    let envelopes = space.step(step).outcome.sent.clone();
+                    let set = self.set_of(space.cache(), &envelopes);
+                    *self.sent.entry(step).or_insert(self.sets.intern(&set))
+                });
+                let Step { outcome, event, .. } = space.step(step);
+                // The report needs each timeout, and each violation.
+                let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
+                let local = outcome.local;
+                for history in space.histories(before, step) {
+                    let is_same =
+                        |it: &Move| (it.local, it.history, it.sent) == (local, history, sent);
+                    if (local, history) == (from, before) {
+                        bits::insert_all(&mut answers, self.sets.get(sent));
+                    } else if !(is_plain && self.all[first..].iter().any(is_same)) {
+                        self.all.push(Move {
+                            step,
+                            actor,
+                            local,
+                            history,
+                            sent,
+                        });
+                    }
+                }
+            }
+        }
+        self.key = key;
+        self.menus.push(Menu {
+            answers: self.sets.intern(&answers),
+            moves: first as u32..self.all.len() as u32,
+        });
+    }
+
+    #[inline]
+    pub fn forget_spent(&self, tuple: &[Id], network: &mut Vec<u32>) {
+        let spent = locals(tuple)
+            .iter()
+            .filter_map(|it| self.spent.get(*it as usize));
+        spent.for_each(|it| bits::remove_all(network, it));
+    }
+
+    /// Takes every step that only adds messages. Returns whether those steps end.
+    pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
+        let messages_max = bits::count(network) + ANSWERS_MAX;
+        while bits::count(network) <= messages_max {
+            self.before.clone_from(network);
+            for actor in 0..self.inboxes.len() {
+                let answers = self.menu(space, tuple, actor, network).answers;
+                if !bits::is_subset(self.sets.get(answers), network) {
+                    bits::insert_all(network, self.sets.get(answers));
+                    self.forget_spent(tuple, network);
+                }
+            }
+            self.forget_spent(tuple, network);
+            if bits::is_subset(network, &self.before) {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Lists the moves of a closed state.
+    pub fn list(
+        &mut self,
+        space: &mut dyn Space,
+        tuple: &[Id],
+        network: &[u32],
+        moves: &mut Vec<Move>,
+    ) {
+        moves.clear();
+        for actor in 0..self.inboxes.len() {
+            let own = self.menu(space, tuple, actor, network).moves;
+            moves.extend_from_slice(&self.all[own.start as usize..own.end as usize]);
+        }
+    }
+}

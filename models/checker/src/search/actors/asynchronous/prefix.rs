@@ -1,0 +1,176 @@
+//! Finds every tuple before stabilisation, and the witnesses of the properties among them.
+
+use itertools::Itertools;
+
+use super::bits;
+use super::moves::{Move, Moves, Space, StepId};
+use super::obligations::Obligations;
+use super::steps::Steps;
+use super::subsumption::{Parent, Subsumption, TupleId};
+use crate::search::actors::Declined;
+use crate::search::actors::ids::network::HISTORY;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, at, locals};
+use crate::search::actors::model::Mark;
+use crate::search::actors::plan::Plan;
+use crate::search::subsumption::Number;
+use crate::search::synchronous::{Mask, each};
+
+/// A state, and for a step property the step from it.
+#[derive(Clone, Copy)]
+pub struct Witness(pub Number, pub Option<StepId>);
+
+pub struct Prefix<'a> {
+    plan: &'a Plan,
+    pub steps: Steps,
+    pub search: Subsumption,
+    pub obligations: Obligations,
+    /// By tuple: its first state, or `None` if the model's own boundary excludes it.
+    pub firsts: Vec<Option<Number>>,
+    /// By step: whether the report knows of it, without and with a change of the history.
+    is_noted: Vec<[bool; 2]>,
+    /// By property.
+    pub witnesses: [Option<Witness>; Mask::BITS as usize],
+    pub witnessed: Mask,
+    /// The most messages in an expanded state.
+    messages_max: u32,
+}
+
+impl<'a> Prefix<'a> {
+    pub fn new(mut cache: Cache, plan: &'a Plan) -> Result<Self, Declined> {
+        let [tuple, envelopes] = <[&[Id]; 2]>::from(cache.model.initial()).map(<[Id]>::to_vec);
+        let mut moves = Moves::new(locals(&tuple).len());
+        moves.keeps_all = plan.is_declared;
+        let mut prefix = Self {
+            plan,
+            search: Subsumption::new(&mut cache, moves, (&tuple, &envelopes)),
+            steps: Steps::new(cache, plan.crashes_max > 0),
+            obligations: Obligations::new(&plan.downs, plan.leads_to),
+            firsts: Vec::new(),
+            is_noted: Vec::new(),
+            witnesses: [None; Mask::BITS as usize],
+            witnessed: 0,
+            messages_max: 0,
+        };
+        prefix.judge_tuple(0)?;
+        prefix.search.keep(&mut prefix.steps)?;
+        Ok(prefix)
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.search.progress.frontier == 0
+    }
+
+    /// Expands at most `count` states.
+    pub fn expand(&mut self, count: usize) -> Result<(), Declined> {
+        let (mut parent, end) = (Parent::default(), self.search.expanded + count);
+        while self.search.expanded < end && self.search.next(&mut self.steps, &mut parent) {
+            self.check_network(&parent.tuple, &parent.network)?;
+            parent
+                .moves
+                .iter()
+                .try_for_each(|step| self.take(&parent, *step))?;
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn take(&mut self, parent: &Parent, step: Move) -> Result<(), Declined> {
+        let (tuple, is_new) = self.search.propose(&mut self.steps.cache, parent, step);
+        if is_new {
+            self.judge_tuple(tuple)?;
+        }
+        let taken = self.steps.step(step.step);
+        if self.firsts[tuple as usize].is_none() {
+            self.steps.note_removed(Mark::Outside, taken.event);
+            return Ok(());
+        }
+        if self.obligations.may_drop(parent.id, tuple) {
+            let model = &*self.steps.cache.model;
+            self.obligations
+                .note_step(model, &parent.tuple, taken.event.1, &parent.after(step));
+        }
+        let records = step.history != parent.tuple[HISTORY];
+        if !std::mem::replace(
+            &mut at(&mut self.is_noted, step.step)[usize::from(records)],
+            true,
+        ) {
+            let (event, violated) = (taken.event, taken.outcome.violated);
+            match records || taken.outcome.changes_state {
+                true => self.steps.cache.note(Mark::Changed, event),
+                false => self.steps.cache.note(Mark::Taken, event),
+            }
+            self.note_witnesses(violated, Witness(parent.number, Some(step.step)));
+        }
+        self.search.keep(&mut self.steps)
+    }
+
+    fn note_witnesses(&mut self, shown: Mask, witness: Witness) {
+        each(shown & !self.witnessed).for_each(|property| self.witnesses[property] = Some(witness));
+        self.witnessed |= shown;
+    }
+
+    /// Evaluates the boundary and the properties on the candidate's tuple, which is new.
+    fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
+        let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
+        let (is_within, shown) = cache.judge(&tuple, &[], !self.witnessed);
+        let number = self.search.causes.len() as Number;
+        self.firsts.push(is_within.then_some(number));
+        match (is_within, self.plan.is_declared) {
+            (true, _) => {
+                let scoped = cache.shown_in_scopes(&[], &tuple);
+                self.obligations.note_tuple(&*cache.model, &tuple, id);
+                self.note_witnesses(shown | scoped, Witness(number, None));
+                Ok(())
+            }
+            (false, true) => self.check_network(&tuple, &self.search.network.clone()),
+            // Ignoring a boundary only adds states, so one that excludes nothing needs no declaration.
+            (false, false) => Err(Declined::new(
+                "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
+            )),
+        }
+    }
+
+    /// Compares the code without a scope on an empty network with that on a full one, and with
+    /// actors down.
+    fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
+        if !self.plan.is_declared && bits::count(network) <= self.messages_max {
+            return Ok(());
+        }
+        let Cache {
+            model, properties, ..
+        } = &mut self.steps.cache;
+        let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
+        let envelopes = envelopes.collect_vec();
+        if !self.plan.is_declared {
+            // A boundary on the size of the network may be all that keeps the model finite.
+            self.messages_max = bits::count(network);
+            let (is_within, _) = model.judge((tuple, &envelopes), &[], 0);
+            return is_within
+                .then_some(())
+                .ok_or_else(|| Declined::new("`within_boundary` reads the network"));
+        }
+        let mut judge = |envelopes: &[Id], down: &[usize]| {
+            Some(model.judge(
+                (tuple, envelopes),
+                down,
+                properties.unscoped & !self.witnessed,
+            ))
+            .filter(|it| it.0)
+        };
+        let (alone, actors) = (judge(&[], &[]), locals(tuple).len());
+        if judge(&envelopes, &[]) != alone {
+            return Err(Declined::new(
+                "a property or the boundary reads the network, despite `ignore_network`",
+            ));
+        }
+        let mut downs =
+            (1..=self.plan.crashes_max.min(actors)).flat_map(|size| (0..actors).combinations(size));
+        match downs.all(|down| judge(&[], &down) == alone) {
+            true => Ok(()),
+            false => Err(Declined::new(
+                "a property or the boundary depends on which actors are down",
+            )),
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Rebuilds the run to a state of the search, and removes its needless steps.
+
+use itertools::Itertools;
+
+use super::moves::{Space, StepId};
+use super::prefix::{Prefix, Witness};
+use super::steps::Steps;
+use crate::search::actors::ids::network::{HISTORY, LOCALS};
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
+use crate::search::actors::verdicts::findings::{Script, Stabilised};
+use crate::search::subsumption::{NO_PARENT, Number};
+
+/// Whether a shorter run may end in the first tuple, if the longer one ends in the second.
+type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
+
+/// A run on ids, with its last state.
+struct Walk {
+    events: Vec<Event>,
+    tuple: Tuple,
+    network: Vec<Id>,
+}
+
+impl Walk {
+    fn new(steps: &Steps) -> Self {
+        let (tuple, network) = steps.cache.model.initial();
+        Self {
+            events: Vec::new(),
+            tuple: tuple.into(),
+            network: network.into(),
+        }
+    }
+
+    fn take(&mut self, steps: &mut Steps, id: StepId) {
+        self.tuple[HISTORY] = steps.histories(self.tuple[HISTORY], id)[0];
+        let step = steps.step(id);
+        self.tuple[LOCALS + step.event.0] = step.outcome.local;
+        self.network.extend(&step.outcome.sent);
+        self.events.push(step.event);
+    }
+
+    fn enabled(&self, steps: &mut Steps, event @ (actor, input): Event) -> Option<StepId> {
+        let envelope = match input {
+            Input::Deliver(envelope) => Some(*self.network.iter().find(|it| **it == envelope)?),
+            _ => None,
+        };
+        (steps.steps(locals(&self.tuple)[actor], envelope))
+            .find(|it| steps.step(*it).event == event)
+    }
+
+    /// Takes those of the events that are enabled. `None` if the run leaves the boundary.
+    fn of(steps: &mut Steps, events: impl Iterator<Item = Event>) -> Option<Self> {
+        let mut walk = Self::new(steps);
+        for event in events {
+            if let Some(id) = walk.enabled(steps, event) {
+                walk.take(steps, id);
+                steps
+                    .cache
+                    .model
+                    .judge((&walk.tuple, &[]), &[], 0)
+                    .0
+                    .then_some(())?;
+            }
+        }
+        Some(walk)
+    }
+
+    /// The initial state is its own image, so the image of a run is a run.
+    fn canonicalise(&mut self, cache: &mut Cache) {
+        let mut least = cache.group.all().collect();
+        cache.keep_least(&self.tuple, &[], &mut least);
+        let by = least[0];
+        self.tuple = cache.tuple_image(&self.tuple, by);
+        (self.network.iter_mut()).for_each(|it| *it = cache.image(Part::Envelope, *it, by));
+        for (actor, input) in &mut self.events {
+            (*actor, *input) = (cache.group.actor(*actor, by), cache.input_image(*input, by));
+        }
+    }
+
+    /// Takes every step that only adds messages.
+    fn close(&mut self, steps: &mut Steps) {
+        let (actors, history) = (locals(&self.tuple).len(), self.tuple[HISTORY]);
+        for at in 0.. {
+            let (actor, envelope) =
+                match usize::checked_sub(at, actors).map(|at| self.network.get(at)) {
+                    None => (at, None),
+                    Some(Some(envelope)) => (steps.cache.model.link(*envelope).1, Some(*envelope)),
+                    Some(None) => return,
+                };
+            let Some(&local) = locals(&self.tuple).get(actor) else {
+                continue;
+            };
+            for id in steps.steps(local, envelope) {
+                let outcome = &steps.step(id).outcome;
+                if outcome.local == local
+                    && !outcome.sent.iter().all(|it| self.network.contains(it))
+                    && steps.histories(history, id)[0] == history
+                {
+                    self.take(steps, id);
+                }
+            }
+        }
+    }
+}
+
+impl Prefix<'_> {
+    /// A run to a state, and then through `last`. The search is not breadth-first, so this omits
+    /// each step without which the run still ends in a tuple that `is_wanted`.
+    fn shortened(
+        &mut self,
+        (number, last): (Number, Option<Event>),
+        is_wanted: &IsWanted<'_>,
+    ) -> Vec<Event> {
+        let cause = |number: Number| {
+            Some(self.search.causes[number as usize]).filter(|it| it.0 != NO_PARENT)
+        };
+        let causes = std::iter::successors(cause(number), |it| cause(it.0)).collect_vec();
+        let (mut walk, steps) = (Walk::new(&self.steps), &mut self.steps);
+        walk.close(steps);
+        for (_, id) in causes.into_iter().rev() {
+            walk.take(steps, id);
+            walk.canonicalise(&mut steps.cache);
+            walk.close(steps);
+        }
+        let (mut events, mut before) = (walk.events, usize::MAX);
+        while std::mem::replace(&mut before, events.len()) > events.len() {
+            for omitted in (0..events.len()).rev() {
+                let fewer = events.iter().enumerate().filter(|(at, _)| *at != omitted);
+                if let Some(shorter) = Walk::of(steps, fewer.map(|(_, event)| *event))
+                    && is_wanted(&mut steps.cache, &shorter.tuple, &walk.tuple)
+                    && last.is_none_or(|last| shorter.enabled(steps, last).is_some())
+                {
+                    events = shorter.events;
+                }
+            }
+        }
+        events.extend(last);
+        events
+    }
+
+    /// A run that shows the property with this index, if the search has found one.
+    pub fn witness(&mut self, index: usize) -> Option<Script> {
+        let Witness(number, last) = self.witnesses[index]?;
+        let last = last.map(|id| self.steps.step(id).event);
+        let prefix = self.shortened((number, last), &|cache, tuple, target| match last {
+            Some((actor, _)) => locals(tuple)[actor] == locals(target)[actor],
+            None => cache.model.judge((tuple, &[]), &[], 1 << index).1 != 0,
+        });
+        Some(Script {
+            prefix,
+            stable: None,
+        })
+    }
+
+    /// A run that stabilises in the tuple of a state. Unless `is_whole`, only its running actors
+    /// count.
+    pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
+        let prefix = self.shortened((number, None), &|_, tuple, target| {
+            let mut differing = locals(tuple)
+                .iter()
+                .zip(locals(target))
+                .positions(|it| it.0 != it.1);
+            tuple == target || !is_whole && differing.all(|actor| stable.down.contains(&actor))
+        });
+        Script {
+            prefix,
+            stable: Some(stable),
+        }
+    }
+}

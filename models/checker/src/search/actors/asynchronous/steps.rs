@@ -1,0 +1,113 @@
+//! The steps that the model's restrictions allow before stabilisation.
+
+use std::ops::Range;
+
+use foldhash::HashMap;
+use smallvec::{SmallVec, smallvec};
+
+use super::moves::{Space, Step, StepId};
+use crate::search::actors::ids::spent::Spent;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Event, Input};
+use crate::search::actors::model::Mark;
+
+pub struct Steps {
+    pub cache: Cache,
+    restarts: bool,
+    pub all: Vec<Step>,
+    known: HashMap<(Id, Option<Id>), Range<StepId>>,
+    histories: HashMap<(Id, StepId), Id>,
+    pub spent: Spent,
+    /// A delivery or a random choice that leaves the bounds.
+    pub disabled: Option<Event>,
+}
+
+impl Steps {
+    pub fn new(cache: Cache, restarts: bool) -> Self {
+        Self {
+            cache,
+            restarts,
+            all: Vec::new(),
+            known: HashMap::default(),
+            histories: HashMap::default(),
+            spent: Spent::default(),
+            disabled: None,
+        }
+    }
+
+    /// Notes that a bound or the boundary has removed a step.
+    pub fn note_removed(&mut self, mark: Mark, event: Event) {
+        self.cache.note(mark, event);
+        if matches!(event.1, Input::Deliver(_) | Input::Choose(_)) {
+            self.disabled.get_or_insert(event);
+        }
+    }
+
+    fn add(&mut self, from: Id, input: Input) {
+        let event = (self.cache.model.actor(from), input);
+        if self.cache.is_postponed(input) {
+            return self.cache.note(Mark::Postponed, event);
+        }
+        let outcome = self.cache.step(from, input);
+        match &outcome {
+            Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
+            // The boundary may still exclude it.
+            Some(it) if it.local != from => self.spent.note_step(from, event, it.local),
+            _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
+            _ => {}
+        }
+        self.all.extend(outcome.map(|outcome| Step {
+            from,
+            event,
+            outcome,
+        }));
+    }
+}
+
+impl Space for Steps {
+    fn cache(&mut self) -> &mut Cache {
+        &mut self.cache
+    }
+
+    fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId> {
+        if let Some(known) = self.known.get(&(local, envelope)) {
+            return known.clone();
+        }
+        let first = self.all.len() as StepId;
+        if let Some(envelope) = envelope {
+            self.add(local, Input::Deliver(envelope));
+        } else {
+            let (own, restart) = (
+                self.cache.model.inputs(local),
+                self.restarts.then_some(Input::Restart),
+            );
+            own.into_iter()
+                .chain(restart)
+                .for_each(|input| self.add(local, input));
+        }
+        let added = first..self.all.len() as StepId;
+        self.known.insert((local, envelope), added.clone());
+        added
+    }
+
+    fn step(&self, id: StepId) -> &Step {
+        &self.all[id as usize]
+    }
+
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
+        let Step {
+            from,
+            event,
+            outcome,
+        } = &self.all[id as usize];
+        let next = || {
+            self.cache
+                .history_after(history, (*from, event.1), &outcome.sent)
+        };
+        smallvec![*self.histories.entry((history, id)).or_insert_with(next)]
+    }
+
+    fn forgets(&mut self, local: Id, envelope: Id) -> bool {
+        self.spent.contains(&self.cache, local, envelope)
+    }
+}

@@ -1,0 +1,43 @@
+//! The searches that visit every state with its messages, for the models that allow no reduction.
+//!
+//! `stepper` lets the general breadth-first search step an `ActorModel` on ids. `timed` starts the
+//! search with durations from every state.
+
+use stateright::actor::ActorModel;
+
+use super::ids::parts::Tables;
+use super::model::types::{CheckableActor, History};
+use crate::properties::{Condition, Exploration, Parts, Property};
+use crate::search::Settings;
+use crate::search::explore::explore_with;
+use crate::search::model_stepper::explore_model;
+
+mod stepper;
+mod timed;
+
+use stepper::ActorStepper;
+pub use timed::explore_timed;
+
+/// Has the counts and verdicts of [`explore_model`].
+pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
+    parts @ (model, properties, fairness): Parts<'_, ActorModel<A, C, H>>,
+    settings: &Settings<'_>,
+) -> Exploration<ActorModel<A, C, H>> {
+    // A step property needs a typed copy of every successor, so ids would save nothing.
+    let is_of_steps = |it: &Property<_>| {
+        matches!(
+            it.condition,
+            Condition::EveryStep(_) | Condition::SomeStep(_)
+        )
+    };
+    if !properties.iter().any(is_of_steps) {
+        let tables = Tables::default();
+        let stepper = || ActorStepper::new(parts, &tables);
+        let found = explore_with(model, properties, fairness, settings, &stepper);
+        // The stepper has another order of actions, so it cannot name the one that panicked.
+        if found.panic.is_none() {
+            return found;
+        }
+    }
+    explore_model(parts, None, settings)
+}

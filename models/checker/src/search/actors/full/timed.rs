@@ -1,0 +1,239 @@
+//! Liveness with durations if the search from tuples does not apply. It visits every state before
+//! stabilisation, and starts `timed` from each way to stabilise, with the messages in flight.
+
+use itertools::Itertools;
+use stateright::Model;
+
+use crate::properties::{Answer, End, Exploration, Parts, Progress, Property, Run, Verdict};
+use crate::search::Settings;
+use crate::search::actors::Declined;
+use crate::search::actors::ids::group::Group;
+use crate::search::actors::ids::table::{Id, Mirror};
+use crate::search::actors::ids::typed_model::TypedModel;
+use crate::search::actors::ids::{Cache, IdModel};
+use crate::search::actors::model::scopes::Scopes;
+use crate::search::actors::model::types::{CheckableActor, History};
+use crate::search::actors::model::{DELIVERIES_END, PartialSynchrony, State};
+use crate::search::actors::plan::{Plan, mask};
+use crate::search::actors::reduced::guarded;
+use crate::search::actors::stable::Searches;
+use crate::search::actors::verdicts::conclusions::{Conclusions, Facts, Reduced, blank};
+use crate::search::actors::verdicts::findings::{Origin, Stabilised};
+use crate::search::actors::verdicts::replay;
+use crate::search::model_stepper::explore_model;
+use crate::search::monitor::Monitor;
+
+/// The states before stabilisation, in breadth-first order. An [`Origin`] is the number of one, with the
+/// position of an action.
+struct States<'a, A: CheckableActor, C, H: History> {
+    model: &'a PartialSynchrony<A, C, H>,
+    all: Mirror<State<A, H>>,
+    /// By state: the step to it.
+    origins: Vec<Option<Origin>>,
+}
+
+impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
+    fn add(&mut self, state: State<A, H>, origin: Option<Origin>) {
+        if self.all.intern(state) as usize == self.origins.len() {
+            self.origins.push(origin);
+        }
+    }
+
+    /// Adds the successors of a state, and returns those that are stable.
+    fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
+        let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
+        self.model.actions(&state, &mut actions);
+        let mut stable = Vec::new();
+        for (position, action) in actions.into_iter().enumerate() {
+            progress.generated += 1;
+            match self.model.next_state(&state, action) {
+                Some(next) if next.is_stable() => stable.push(((number, position), next)),
+                Some(next) => self.add(next, Some((number, position))),
+                None => {}
+            }
+        }
+        progress.unique = self.origins.len();
+        progress.frontier = progress.unique - number as usize - 1;
+        stable
+    }
+
+    /// The steps up to an origin, the last one first.
+    fn way_to(&self, origin: Origin) -> Vec<Origin> {
+        std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
+    }
+
+    fn run_through(&self, origin: Origin) -> Option<Run<PartialSynchrony<A, C, H>>> {
+        let way = self.way_to(origin);
+        let mut run = Run::of(self.all.get(way.last()?.0).clone());
+        for (_, position) in way.into_iter().rev() {
+            let mut actions = Vec::new();
+            self.model.actions(run.last(), &mut actions);
+            let action = actions.into_iter().nth(position)?;
+            let next = self.model.next_state(run.last(), action.clone())?;
+            run.steps.push((action, next));
+        }
+        Some(run)
+    }
+}
+
+/// Decides the properties of `parts` in the runs after stabilisation. They are all
+/// [`Liveness`](crate::Liveness) properties, [`DELIVERIES_END`], or safety that covers those runs.
+fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+    monitor: &Monitor<'_>,
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    let model = &model.without_spent();
+    let mut typed = TypedModel::new(model, properties)?;
+    let plan = Plan::new((model, properties, parts.2), &mut typed, scopes, settings)?;
+    let group = Group::new(model.model.actors.len(), &[]);
+    let mut stable = Searches::new(
+        &Cache::new(typed.fork(), group, plan.properties.clone()),
+        &plan,
+    );
+    let mut states = States {
+        model,
+        all: Mirror::of(&Default::default()),
+        origins: Vec::new(),
+    };
+    (model.init_states().into_iter()).for_each(|it| states.add(it, None));
+    let mut progress = Progress::default();
+    let mut numbers = 0..;
+    let end = loop {
+        let number: Id = numbers.next().expect("the memory limit comes first");
+        let (is_over, witnessed) = (stable.has_reached_limit(), stable.witnessed(&plan));
+        let limit =
+            (number.is_multiple_of(64) || is_over).then(|| monitor.limit(progress.unique, 0));
+        match limit.flatten() {
+            end if is_over => break end.unwrap_or(End::Memory),
+            _ if witnessed & plan.ending != 0 => break End::Found,
+            _ if number as usize == states.origins.len() || typed.is_refused() => {
+                break End::Exhausted;
+            }
+            _ if plan.is_ended_by(witnessed, settings) => break End::Found,
+            Some(end) => break end,
+            None => monitor.enter(progress, String::new()),
+        }
+        for (origin, state) in states.expand(number, &mut progress) {
+            let (down, own) = (
+                state.actors.crashed.iter().positions(|it| *it),
+                0..model.liveness.len(),
+            );
+            // The last goal stands for the runs without a client.
+            let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
+            let covering = mask(
+                own.clone()
+                    .filter(|it| model.applies(&state, *it))
+                    .chain(plain),
+            );
+            let open = mask(own.filter(|it| model.is_waiting(&state, *it)));
+            stable.visit_state(
+                monitor,
+                (origin, &down.collect_vec()),
+                typed.ids_of(&state),
+                [covering, open],
+            );
+        }
+    };
+    progress.depth = states.way_to((states.origins.len() as Id - 1, 0)).len();
+    let mut conclusions = Conclusions {
+        parts,
+        facts: Facts::default(),
+    };
+    let mut verdicts = Vec::new();
+    for (index, property) in properties.iter().enumerate() {
+        let finding = stable.finding(monitor, (index, plan.methods[index]), end == End::Exhausted);
+        typed.update();
+        let run_of = |(origin, later): (Origin, Stabilised)| {
+            replay::continued(&typed, states.run_through(origin)?, &later)
+        };
+        verdicts.push(conclusions.verdict(property, finding.map(run_of))?);
+    }
+    Ok(Reduced {
+        exploration: Exploration {
+            progress,
+            end,
+            verdicts,
+            ..blank()
+        },
+        facts: conclusions.facts,
+    })
+}
+
+/// The full search of a model with durations. The general search decides all properties but those
+/// of [`Liveness`](crate::Liveness), because it knows no deadline and no worst case. `None` if the
+/// timers take turns, or if no property needs them.
+pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: &Settings<'_>,
+) -> Option<Reduced<PartialSynchrony<A, C, H>>> {
+    model.durations.as_ref()?;
+    let is_throughout = |it: &Property<_>| model.throughout.contains(&it.name);
+    (properties.iter()).find(|it| it.condition.is_liveness() || is_throughout(it))?;
+    let monitor = Monitor::start(settings);
+    let is_own = |it: &Property<_>| model.liveness.iter().any(|own| own.name == it.name);
+    let is_lifted =
+        |it: &Property<_>| it.condition.is_liveness() && !is_own(it) && it.name != DELIVERIES_END;
+    let has_lifted = properties.iter().any(is_lifted);
+    let (mut own, others): (Vec<_>, Vec<_>) = (properties.iter().cloned())
+        .partition(|it| is_own(it) || it.name == DELIVERIES_END && !has_lifted);
+    let general = Settings {
+        stops_when_decided: settings.stops_when_decided && own.is_empty(),
+        ..settings.clone()
+    };
+    let mut found = match others.is_empty() && settings.depth_max == usize::MAX {
+        true => blank(),
+        false => explore_model(
+            (&model.stabilising(has_lifted), &others, fairness),
+            None,
+            &general,
+        ),
+    };
+    let mut conclusions = Conclusions {
+        parts,
+        facts: Facts::default(),
+    };
+    // Safety that holds so far still has to hold after stabilisation.
+    let unfinished =
+        (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
+    own.extend(unfinished.map(|it| it.property));
+    if !own.is_empty() && found.exhausted() {
+        let search = || search((model, &own, fairness), scopes, settings, &monitor);
+        match guarded(search) {
+            Ok(Reduced { exploration, facts }) => {
+                found.verdicts.extend(exploration.verdicts);
+                (conclusions.facts, found.end) = (facts, exploration.end);
+                if others.is_empty() {
+                    found.progress = exploration.progress;
+                }
+            }
+            // The general search reports a panic with its run, but its passes ignore deadlines.
+            Err(Declined(why)) => {
+                found = explore_model(parts, None, settings);
+                for it in
+                    (found.verdicts.iter_mut()).filter(|it| is_own(&it.property) && it.holds())
+                {
+                    (it.answer, it.is_vacuous) = (Answer::Undecided, false);
+                    let why = format!("Its times are unknown, because {why}.");
+                    conclusions.facts.refuse(it.property.name, why, false);
+                }
+            }
+        }
+    }
+    let mut verdicts = std::mem::take(&mut found.verdicts);
+    for property in properties {
+        let known = verdicts
+            .extract_if(.., |it| it.property.name == property.name)
+            .next();
+        (found.verdicts).push(known.unwrap_or_else(|| Verdict::new(property.clone(), None, false)));
+    }
+    found.verdicts.extend(verdicts);
+    conclusions.apply_refusal(&mut found.verdicts);
+    found.progress.elapsed = monitor.elapsed();
+    Some(Reduced {
+        exploration: found,
+        facts: conclusions.facts,
+    })
+}

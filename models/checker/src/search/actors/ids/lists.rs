@@ -1,0 +1,64 @@
+//! Distinct lists of ids, numbered from 0.
+
+use hashbrown::HashTable;
+
+use crate::search::actors::ids::table::Id;
+
+const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
+
+#[derive(Default)]
+pub struct Lists {
+    /// Each list is its number, its length and its ids, so that a lookup reads one place.
+    words: Vec<Id>,
+    /// By number: the position in `words`.
+    starts: Vec<u32>,
+    /// The hash and the position of each list. With the hash, the table grows without reading them.
+    table: HashTable<(u32, u32)>,
+}
+
+fn hash(list: &[Id]) -> u32 {
+    let mix = |hash: u64, id: &Id| (hash.rotate_left(23) ^ u64::from(*id)).wrapping_mul(MULTIPLIER);
+    (list.iter().fold(list.len() as u64, mix) >> 32) as u32
+}
+
+/// The table uses both the lowest and the highest bits.
+fn widened(hash: u32) -> u64 {
+    u64::from(hash) << 32 | u64::from(hash)
+}
+
+fn list_at(words: &[Id], start: u32) -> &[Id] {
+    let start = start as usize;
+    &words[start + 2..][..words[start + 1] as usize]
+}
+
+impl Lists {
+    #[inline]
+    pub fn get(&self, number: u32) -> &[Id] {
+        list_at(&self.words, self.starts[number as usize])
+    }
+
+    pub fn len(&self) -> usize {
+        self.starts.len()
+    }
+
+    /// Whether the positions are about to run out.
+    pub fn is_full(&self) -> bool {
+        self.words.len() > (u32::MAX / 2) as usize
+    }
+
+    #[inline]
+    pub fn intern(&mut self, list: &[Id]) -> u32 {
+        let hash = hash(list);
+        let is_it = |it: &(u32, u32)| it.0 == hash && list_at(&self.words, it.1).iter().eq(list);
+        if let Some((_, start)) = self.table.find(widened(hash), is_it) {
+            return self.words[*start as usize];
+        }
+        let (number, start) = (self.starts.len() as u32, self.words.len() as u32);
+        self.table
+            .insert_unique(widened(hash), (hash, start), |it| widened(it.0));
+        self.starts.push(start);
+        self.words.extend([number, list.len() as Id]);
+        self.words.extend_from_slice(list);
+        number
+    }
+}

@@ -1,0 +1,158 @@
+//! The model's values as ids.
+//!
+//! Millions of states share a few thousand local states, envelopes and histories. Each of these gets
+//! an id, by `==`. The searches call the model only through a [`Cache`], so they are compiled once
+//! for all models.
+
+use std::sync::{Arc, Mutex};
+
+use foldhash::HashMap;
+
+use super::model::Mark;
+use crate::search::distinct::lock;
+use crate::search::synchronous::Mask;
+
+pub mod group;
+mod id_model;
+pub mod lists;
+pub mod network;
+pub mod parts;
+mod properties;
+pub mod spent;
+mod symmetry;
+pub mod table;
+pub mod typed;
+pub mod typed_model;
+
+use group::{Group, IDENTITY};
+pub use id_model::{Event, Goals, IdModel, Input, Outcome, Part, Record, Tuple, locals};
+pub use properties::Properties;
+use properties::Views;
+use symmetry::Orbits;
+pub use symmetry::Permutations;
+use table::Id;
+
+/// By local state and input. `None` if the model takes no step.
+type Steps = HashMap<(Id, Input), Option<Arc<Outcome>>>;
+
+/// The element with this index, which is added if it is missing.
+#[inline]
+pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
+    if list.len() <= index as usize {
+        list.resize_with(index as usize + 1, T::default);
+    }
+    &mut list[index as usize]
+}
+
+/// One thread's access to a model. It compares each result with those of the interchangeable actors.
+pub struct Cache {
+    pub model: Box<dyn IdModel>,
+    pub group: Arc<Group>,
+    pub properties: Arc<Properties>,
+    /// All threads share them.
+    steps: Arc<Mutex<Steps>>,
+    records: HashMap<(Id, Record), Id>,
+    orbits: Orbits,
+    views: Views,
+}
+
+impl Cache {
+    pub fn new(model: Box<dyn IdModel>, group: Group, properties: Properties) -> Self {
+        Self {
+            model,
+            group: Arc::new(group),
+            views: Views::new(&properties, Mask::MAX),
+            properties: Arc::new(properties),
+            steps: Arc::default(),
+            records: HashMap::default(),
+            orbits: Orbits::default(),
+        }
+    }
+
+    /// A cache with the same ids for another thread, which evaluates only these state properties.
+    pub fn fork(&self, wanted: Mask) -> Self {
+        Self {
+            model: self.model.fork(),
+            group: Arc::clone(&self.group),
+            properties: Arc::clone(&self.properties),
+            steps: Arc::clone(&self.steps),
+            records: HashMap::default(),
+            orbits: self.orbits.fork(),
+            views: Views::new(&self.properties, wanted),
+        }
+    }
+
+    /// `None` if the model takes no step.
+    pub fn step(&mut self, local: Id, input: Input) -> Option<Arc<Outcome>> {
+        let known = lock(&self.steps).get(&(local, input)).cloned();
+        if let Some(known) = known {
+            self.model.update();
+            return known;
+        }
+        let images = self.compared_steps(local, input);
+        let own = images[0].1.clone();
+        lock(&self.steps).extend(images);
+        own
+    }
+
+    fn recorded(&mut self, history: Id, record: Record) -> Id {
+        if let Some(known) = self.records.get(&(history, record)) {
+            return *known;
+        }
+        let next = self.model.recorded(history, record);
+        for by in self.group.others() {
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            let envelope = self.image(Part::Envelope, record.envelope, by);
+            if self.model.recorded(before, Record { envelope, ..record }) != after {
+                self.refute_history();
+            }
+        }
+        self.records.insert((history, record), next);
+        next
+    }
+
+    /// The history after a step of this local state, which sends these envelopes.
+    pub fn history_after(&mut self, history: Id, (local, input): (Id, Input), sent: &[Id]) -> Id {
+        let mut has_changed = false;
+        let next = Record::all(input, sent).fold(history, |before, record| {
+            let after = self.recorded(before, record);
+            has_changed |= after != before;
+            after
+        });
+        // Another actor may send the same messages in another order.
+        for by in self
+            .group
+            .others()
+            .filter(|_| has_changed && sent.len() > 1)
+        {
+            let [before, after] = [history, next].map(|it| self.image(Part::History, it, by));
+            let (local, input) = (
+                self.image(Part::Local, local, by),
+                self.input_image(input, by),
+            );
+            let theirs = self.step(local, input);
+            let records = theirs.iter().flat_map(|it| Record::all(input, &it.sent));
+            if records.fold(before, |it, record| self.recorded(it, record)) != after {
+                self.refute_history();
+            }
+        }
+        next
+    }
+
+    fn refute_history(&self) {
+        (self.group).refute(|| "the history differs from its image".to_owned());
+    }
+
+    /// Records the use of a timer, or the effect of a restriction, for the report.
+    pub fn note(&mut self, mark: Mark, (actor, input): Event) {
+        // A timer may name an actor, and the search meets only some of its images.
+        let is_timeout = matches!(input, Input::Timeout(_));
+        if is_timeout && !self.orbits.noted.insert((mark, input)) {
+            return;
+        }
+        for by in self.group.all().filter(|by| is_timeout || *by == IDENTITY) {
+            let image = self.input_image(input, by);
+            self.model.note(mark, (actor, image));
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! Evaluates properties on ids. A property with a scope is evaluated once for each distinct argument.
+
+use std::sync::Arc;
+
+use foldhash::HashMap;
+use itertools::Itertools;
+
+use super::group::{IDENTITY, Permutation};
+use super::id_model::{Goals, Outcome, Part, Tuple, locals};
+use super::lists::Lists;
+use super::network::HISTORY;
+use super::table::{Id, Mirror};
+use super::{Cache, at};
+use crate::search::actors::model::scopes::Clause;
+use crate::search::erased::ErasedState;
+use crate::search::synchronous::{Mask, each};
+
+/// The properties of a check, without their types.
+#[derive(Clone)]
+pub struct Properties {
+    pub names: Vec<&'static str>,
+    /// The names of all of the model's liveness properties.
+    pub liveness: Vec<&'static str>,
+    /// Each with the bit of its property.
+    pub clauses: Vec<(Mask, Clause)>,
+    /// The state properties that have no clause.
+    pub unscoped: Mask,
+}
+
+/// Local states are in one *class* if they have equal views, under every permutation.
+type Class = u32;
+
+pub struct Views {
+    /// The clauses that have a view, and those of the history alone.
+    of_actors: Vec<(Mask, Clause)>,
+    of_history: Vec<(Mask, Clause)>,
+    values: Mirror<Vec<ErasedState>>,
+    /// By local state: the id of its views, and its class.
+    of_locals: Vec<[Option<Id>; 2]>,
+    /// The id of a class's views under each permutation.
+    classes: Lists,
+    /// The properties that a history, a class with a history, and a pair of classes show.
+    histories: Vec<Option<Mask>>,
+    actors: HashMap<(Class, Id), Mask>,
+    pairs: HashMap<(Class, Class), Mask>,
+    /// By the class of each actor, and the history.
+    joint: HashMap<(Tuple, Id), Mask>,
+    /// Whether a class satisfies the [`Clause::Every`] with this index.
+    satisfied: HashMap<(Class, usize), Mask>,
+}
+
+impl Views {
+    pub fn new(properties: &Properties, wanted: Mask) -> Self {
+        let clauses = properties.clauses.iter().filter(|it| it.0 & wanted != 0);
+        let of_states = clauses
+            .filter(|it| !matches!(it.1, Clause::Step(_)))
+            .cloned();
+        let (of_history, of_actors) = of_states.partition(|it| matches!(it.1, Clause::History(_)));
+        Self {
+            of_actors,
+            of_history,
+            values: Mirror::of(&Arc::default()),
+            of_locals: Vec::new(),
+            classes: Lists::default(),
+            histories: Vec::new(),
+            actors: HashMap::default(),
+            pairs: HashMap::default(),
+            joint: HashMap::default(),
+            satisfied: HashMap::default(),
+        }
+    }
+
+    fn of(&self, class: Class, by: Permutation) -> &[ErasedState] {
+        self.values.get(self.classes.get(class)[usize::from(by)])
+    }
+}
+
+/// The properties of the clauses that `shows` accepts. It also receives each clause's index.
+fn shown(clauses: &[(Mask, Clause)], shows: impl Fn(usize, &Clause) -> bool) -> Mask {
+    let shown = clauses
+        .iter()
+        .enumerate()
+        .filter(|(at, it)| shows(*at, &it.1));
+    shown.fold(0, |all, (_, it)| all | it.0)
+}
+
+impl Cache {
+    fn refute_properties(&self, differing: Mask, names: &[&str]) {
+        if let Some(index) = each(differing).next() {
+            self.group
+                .refute(|| format!("'{}' prefers an actor", names[index]));
+        }
+    }
+
+    /// Evaluates properties under every permutation, which must all give the same result.
+    #[cold]
+    fn invariantly(&mut self, evaluate: &dyn Fn(&mut Self, Permutation) -> Mask) -> Mask {
+        let own = evaluate(self, IDENTITY);
+        for by in self.group.others() {
+            let theirs = evaluate(self, by);
+            self.refute_properties(own ^ theirs, &self.properties.names);
+        }
+        own
+    }
+
+    #[inline]
+    pub fn class(&mut self, local: Id) -> Class {
+        at(&mut self.views.of_locals, local)[1].unwrap_or_else(|| self.learn_class(local))
+    }
+
+    #[cold]
+    fn learn_class(&mut self, local: Id) -> Class {
+        let images = self.group.all().map(|by| {
+            let image = self.image(Part::Local, local, by);
+            let Views {
+                of_actors,
+                values,
+                of_locals,
+                ..
+            } = &mut self.views;
+            let views = of_actors
+                .iter()
+                .filter_map(|it| it.1.view(self.model.state(image)));
+            *at(of_locals, image)[0].get_or_insert_with(|| values.intern(views.collect()))
+        });
+        let images = images.collect_vec();
+        *at(&mut self.views.of_locals, local)[1].insert(self.views.classes.intern(&images))
+    }
+
+    fn shown_by_history(&mut self, history: Id) -> Mask {
+        at(&mut self.views.histories, history).unwrap_or_else(|| {
+            let shown = self.invariantly(&|cache, by| {
+                let image = cache.image(Part::History, history, by);
+                shown(&cache.views.of_history, |_, it| {
+                    it.is_shown_by(&[], cache.model.history(image))
+                })
+            });
+            *at(&mut self.views.histories, history).insert(shown)
+        })
+    }
+
+    fn shown_by_actor(&mut self, key @ (class, history): (Class, Id)) -> Mask {
+        self.views.actors.get(&key).copied().unwrap_or_else(|| {
+            let shown = self.invariantly(&|cache, by| {
+                let image = cache.image(Part::History, history, by);
+                let (views, history) = (cache.views.of(class, by), cache.model.history(image));
+                shown(&cache.views.of_actors, |at, it| {
+                    matches!(it, Clause::Actor(_, shows) if shows(views[at].as_any(), history))
+                })
+            });
+            *self.views.actors.entry(key).or_insert(shown)
+        })
+    }
+
+    fn shown_by_pair(&mut self, one: Class, other: Class) -> Mask {
+        let key = (one.min(other), one.max(other));
+        self.views.pairs.get(&key).copied().unwrap_or_else(|| {
+            let shown = self.invariantly(&|Self { views, .. }, by| {
+                shown(&views.of_actors, |at, it| {
+                    let [one, other] = [one, other].map(|it| views.of(it, by)[at].as_any());
+                    matches!(it, Clause::Pair(_, shows) if shows(one, other) || shows(other, one))
+                })
+            });
+            *self.views.pairs.entry(key).or_insert(shown)
+        })
+    }
+
+    fn shown_jointly(&mut self, tuple: &[Id]) -> Mask {
+        let key = (
+            Tuple::from_iter(locals(tuple).iter().map(|it| self.class(*it))),
+            tuple[HISTORY],
+        );
+        self.views.joint.get(&key).copied().unwrap_or_else(|| {
+            let shown = self.invariantly(&|cache, by| {
+                let image = cache.tuple_image(tuple, by);
+                let states = Vec::from_iter(locals(&image).iter().map(|it| cache.model.state(*it)));
+                shown(&cache.views.of_actors, |_, it| {
+                    matches!(it, Clause::Joint(..))
+                        && it.is_shown_by(&states, cache.model.history(image[HISTORY]))
+                })
+            });
+            *self.views.joint.entry(key).or_insert(shown)
+        })
+    }
+
+    fn satisfied(&mut self, key @ (class, clause): (Class, usize)) -> Mask {
+        self.views.satisfied.get(&key).copied().unwrap_or_else(|| {
+            let shown = self.invariantly(&|Self { views, .. }, by| {
+                shown(&views.of_actors, |at, _| {
+                    at == clause && *views.of(class, by)[at].revealed()
+                })
+            });
+            *self.views.satisfied.entry(key).or_insert(shown)
+        })
+    }
+
+    /// The scoped properties that a tuple shows. It may omit those that the tuple `before` shows,
+    /// which is empty if there is none.
+    pub fn shown_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
+        let (history, mut shown) = (tuple[HISTORY], 0);
+        let is_new_history = before.get(HISTORY) != Some(&history);
+        if is_new_history {
+            shown |= self.shown_by_history(history);
+        }
+        if self.views.of_actors.is_empty() {
+            return shown;
+        }
+        let mut has_changed = false;
+        for (actor, &local) in locals(tuple).iter().enumerate() {
+            if !is_new_history && locals(before)[actor] == local {
+                continue;
+            }
+            let class = self.class(local);
+            let is_new = before.is_empty() || self.class(locals(before)[actor]) != class;
+            if is_new || is_new_history {
+                has_changed = true;
+                shown |= self.shown_by_actor((class, history));
+            }
+            for other in (0..locals(tuple).len()).filter(|it| is_new && *it != actor) {
+                let other = self.class(locals(tuple)[other]);
+                shown |= self.shown_by_pair(class, other);
+            }
+        }
+        for clause in (0..self.views.of_actors.len()).filter(|_| has_changed) {
+            if let (_, Clause::Joint(..)) = self.views.of_actors[clause] {
+                shown |= self.shown_jointly(tuple);
+            }
+            if let (property, Clause::Every(_)) = self.views.of_actors[clause] {
+                let is_satisfied = |local: &Id| {
+                    let class = self.class(*local);
+                    self.satisfied((class, clause)) != 0
+                };
+                shown |= property * Mask::from(locals(tuple).iter().all(is_satisfied));
+            }
+        }
+        shown
+    }
+
+    /// [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
+    pub fn judge(&mut self, tuple: &[Id], down: &[usize], open: Mask) -> (bool, Mask) {
+        let open = open & self.properties.unscoped;
+        let own = self.model.judge((tuple, &[]), down, open);
+        // Ignoring the boundary in an image only adds states.
+        if open == 0 && own.0 {
+            return own;
+        }
+        for by in self.compared() {
+            let down = Vec::from_iter(down.iter().map(|it| self.group.actor(*it, by)));
+            let image = self.tuple_image(tuple, by);
+            let theirs = self.model.judge((&image, &[]), &down, open);
+            self.refute_properties(own.1 ^ theirs.1, &self.properties.names);
+            if own.0 != theirs.0 {
+                self.group
+                    .refute(|| "the boundary prefers an actor".to_owned());
+            }
+        }
+        own
+    }
+
+    /// `running` is a tuple with `NONE` for each actor that is down.
+    pub fn goals(&mut self, running: &[Id]) -> Goals {
+        let own = self.model.goals(locals(running));
+        for by in self.compared() {
+            let image = self.tuple_image(running, by);
+            let theirs = self.model.goals(locals(&image));
+            let differing = (own.pending ^ theirs.pending) | (own.idle ^ theirs.idle);
+            self.refute_properties(differing, &self.properties.liveness);
+        }
+        own
+    }
+
+    /// Adds the step properties that an outcome of this local state violates.
+    pub(super) fn judged_step(&self, from: Id, outcome: Outcome) -> Outcome {
+        let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
+        let violated = shown(
+            &self.properties.clauses,
+            |_, it| matches!(it, Clause::Step(shows) if outcome.changes_state && shows(before, after)),
+        );
+        Outcome {
+            violated,
+            ..outcome
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Spent messages, which the searches forget.
+//!
+//! * **Claim:** forgetting a message changes no tuple that a run can reach.
+//! * **Condition:** the message has no effect in a local state for which it is declared spent, and it
+//!   stays spent after every step from there.
+//! * **Check:** [`Spent::check`], once the search has found all steps.
+
+use foldhash::HashMap;
+
+use super::id_model::{Event, Input, Part};
+use super::table::Id;
+use super::{Cache, at};
+use crate::search::actors::Declined;
+
+#[derive(Default)]
+pub struct Spent {
+    /// By local state and envelope.
+    is_declared: HashMap<(Id, Id), bool>,
+    /// The pairs that are declared spent, in the order in which the search has met them.
+    pairs: Vec<(Id, Id)>,
+    /// By local state.
+    successors: Vec<Vec<(Id, Event)>>,
+}
+
+impl Spent {
+    #[inline]
+    pub fn contains(&mut self, cache: &Cache, local: Id, envelope: Id) -> bool {
+        self.is_declared
+            .get(&(local, envelope))
+            .copied()
+            .unwrap_or_else(|| {
+                let is_spent = cache.model.is_spent(local, envelope);
+                self.pairs.extend(is_spent.then_some((local, envelope)));
+                *self
+                    .is_declared
+                    .entry((local, envelope))
+                    .or_insert(is_spent)
+            })
+    }
+
+    pub fn note_step(&mut self, from: Id, event: Event, to: Id) {
+        let known = at(&mut self.successors, from);
+        if from != to && known.iter().all(|it| it.0 != to) {
+            known.push((to, event));
+        }
+    }
+
+    pub fn check(&mut self, cache: &mut Cache) -> Result<(), Declined> {
+        let mut positions = 0..;
+        // `contains` appends the pairs that follow from this one.
+        while let Some(&(local, envelope)) = positions.next().and_then(|it| self.pairs.get(it)) {
+            let wrong = |cache: &Cache, what: &str| {
+                let delivery = cache.model.describe((0, Input::Deliver(envelope)));
+                Err(Declined(format!(
+                    "{delivery} is declared spent, but {what}"
+                )))
+            };
+            if cache.model.step(local, Input::Deliver(envelope)).is_some() {
+                return wrong(cache, "its receiver reacts to it");
+            }
+            for by in cache.group.others().take(cache.group.generators.len()) {
+                let image = (
+                    cache.image(Part::Local, local, by),
+                    cache.image(Part::Envelope, envelope, by),
+                );
+                if !self.contains(cache, image.0, image.1) {
+                    return wrong(cache, "only for some of the interchangeable actors");
+                }
+            }
+            for (next, event) in self
+                .successors
+                .get(local as usize)
+                .cloned()
+                .unwrap_or_default()
+            {
+                if !self.contains(cache, next, envelope) {
+                    return wrong(cache, &format!("not after {}", cache.model.describe(event)));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,257 @@
+//! Symmetry reduction (Ip and Dill, *Better verification through symmetry*, 1996).
+//!
+//! * **Claim:** tuples that differ only by a permutation have the same futures, so the search needs
+//!   only the least of them.
+//! * **Condition:** renaming is a group action, and every function of the model commutes with it.
+//! * **Check:** [`Cache`] calls each function on every image of its argument. Only the functions of
+//!   whole tuples have a [limit](COMPARISONS_MAX). `spent` has its own check.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
+
+use foldhash::{HashMap, HashSet};
+use itertools::Itertools;
+use smallvec::SmallVec;
+
+use super::group::{IDENTITY, Permutation};
+use super::id_model::{Input, Outcome, Part, Tuple, locals};
+use super::network::{HISTORY, LOCALS, NONE};
+use super::table::Id;
+use super::{Cache, at};
+use crate::search::actors::model::Mark;
+use crate::search::distinct::lock;
+
+/// If a group has more than [`ALWAYS_COMPARED_MAX`] permutations, a search compares this many images
+/// of whole tuples. It then compares only one tuple in [`SAMPLE_EVERY`] with its images.
+const COMPARISONS_MAX: usize = 1 << 22;
+const ALWAYS_COMPARED_MAX: usize = 6;
+const SAMPLE_EVERY: usize = 256;
+
+pub type Permutations = SmallVec<[Permutation; 24]>;
+
+/// By value and generator.
+type Renamed = HashMap<(Part, Id, Permutation), Id>;
+
+/// A local state and an input, with the outcome.
+pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
+
+/// The images of the values that one thread has met.
+#[derive(Default)]
+pub struct Orbits {
+    /// By [`Part`] and id: the position of its orbit, and its permutation from the orbit's first value.
+    places: [Vec<Option<(u32, Permutation)>>; 4],
+    /// Each with its hash.
+    images: Vec<(Id, u64)>,
+    /// All threads share them.
+    renamed: Arc<Mutex<Renamed>>,
+    /// The number of calls of [`Cache::compared`].
+    tuples: usize,
+    /// The timeouts whose images have this mark.
+    pub noted: HashSet<(Mark, Input)>,
+}
+
+impl Orbits {
+    pub fn fork(&self) -> Self {
+        Self {
+            renamed: Arc::clone(&self.renamed),
+            ..Self::default()
+        }
+    }
+}
+
+impl Cache {
+    /// Closes a value under the generators. Two ways to one permutation must give the same image.
+    #[cold]
+    fn learn_orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
+        let (group, first) = (Arc::clone(&self.group), self.orbits.images.len() as u32);
+        let (mut images, mut own) = (vec![None; group.order()], HashMap::default());
+        for inner in group.all() {
+            let value = *images[usize::from(inner)].get_or_insert(id);
+            for outer in &group.generators {
+                let image = *own
+                    .entry((part, value, outer.number))
+                    .or_insert_with_key(|key| {
+                        let known = lock(&self.orbits.renamed).get(key).copied();
+                        (known.inspect(|_| self.model.update()))
+                            .unwrap_or_else(|| self.model.renamed(part, value, outer))
+                    });
+                if *images[usize::from(group.product(outer.number, inner))].get_or_insert(image)
+                    != image
+                {
+                    group.refute(|| "the renaming changes more than ids".to_owned());
+                }
+            }
+            at(&mut self.orbits.places[part as usize], value).get_or_insert((first, inner));
+            self.orbits
+                .images
+                .push((value, self.model.hash(part, value)));
+        }
+        lock(&self.orbits.renamed).extend(own);
+        (first, IDENTITY)
+    }
+
+    /// A number for a value's orbit, and the value's permutation from the first of that orbit.
+    #[inline]
+    pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
+        let known = self.orbits.places[part as usize]
+            .get(id as usize)
+            .copied()
+            .flatten();
+        known.unwrap_or_else(|| self.learn_orbit(part, id))
+    }
+
+    #[inline]
+    fn hashed_image(&mut self, part: Part, id: Id, by: Permutation) -> (Id, u64) {
+        if id == NONE {
+            return (NONE, 0);
+        }
+        let (first, own) = self.orbit(part, id);
+        self.orbits.images[first as usize + usize::from(self.group.product(by, own))]
+    }
+
+    #[inline]
+    pub fn image(&mut self, part: Part, id: Id, by: Permutation) -> Id {
+        match by {
+            IDENTITY => id,
+            _ => self.hashed_image(part, id, by).0,
+        }
+    }
+
+    pub fn input_image(&mut self, input: Input, by: Permutation) -> Input {
+        match input {
+            Input::Deliver(id) => Input::Deliver(self.image(Part::Envelope, id, by)),
+            Input::Timeout(id) => Input::Timeout(self.image(Part::Action, id, by)),
+            Input::Choose(id) => Input::Choose(self.image(Part::Action, id, by)),
+            Input::Restart => Input::Restart,
+        }
+    }
+
+    #[inline]
+    pub fn tuple_image(&mut self, tuple: &[Id], by: Permutation) -> Tuple {
+        let mut image = Tuple::from_slice(tuple);
+        if by != IDENTITY {
+            image[HISTORY] = self.image(Part::History, tuple[HISTORY], by);
+            for (actor, local) in locals(tuple).iter().enumerate() {
+                image[LOCALS + self.group.actor(actor, by)] = self.image(Part::Local, *local, by);
+            }
+        }
+        image
+    }
+
+    /// Whether each permutation maps these envelopes to themselves.
+    pub fn is_closed(&mut self, envelopes: &[Id]) -> bool {
+        self.group.others().all(|by| {
+            let images = envelopes
+                .iter()
+                .map(|it| self.image(Part::Envelope, *it, by));
+            images.sorted().eq(envelopes.iter().copied().sorted())
+        })
+    }
+
+    /// Keeps the permutations that make a tuple least. The actors in `down` come last.
+    #[inline]
+    pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
+        let actors = locals(tuple).len();
+        for place in 0..=actors {
+            if among.len() == 1 {
+                return;
+            }
+            let (mut least, mut count, all) = ((true, u64::MAX), 0, &mut among[..]);
+            for at in 0..all.len() {
+                let actor = self.group.actor(place, self.group.inverse(all[at]));
+                let (_, hash) = match locals(tuple).get(actor) {
+                    Some(local) => self.hashed_image(Part::Local, *local, all[at]),
+                    None => self.hashed_image(Part::History, tuple[HISTORY], all[at]),
+                };
+                let own = (down.contains(&actor), hash);
+                if own < least {
+                    (least, count) = (own, 0);
+                }
+                if own == least {
+                    (all[count], count) = (all[at], count + 1);
+                }
+            }
+            among.truncate(count);
+        }
+    }
+
+    /// The permutations under which the next function of a whole tuple is compared.
+    pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
+        let (order, tuples) = (self.group.order(), self.orbits.tuples);
+        self.orbits.tuples += 1;
+        if order <= ALWAYS_COMPARED_MAX
+            || tuples * order < COMPARISONS_MAX
+            || tuples.is_multiple_of(SAMPLE_EVERY)
+        {
+            return self.group.others();
+        }
+        self.group.is_sampled.store(true, Relaxed);
+        0..0
+    }
+
+    /// The image of an outcome. Its envelopes keep their order only within each link.
+    fn outcome_image(&mut self, outcome: &Outcome, by: Permutation) -> Outcome {
+        let mut image = outcome.clone();
+        image.local = self.image(Part::Local, outcome.local, by);
+        (image.sent.iter_mut()).for_each(|it| *it = self.image(Part::Envelope, *it, by));
+        (image.set.iter_mut()).for_each(|it| *it = self.image(Part::Action, *it, by));
+        image.sent.sort_by_key(|it| self.model.link(*it));
+        image.set.sort_unstable();
+        image
+    }
+
+    /// Takes a step, and then each of its other images.
+    pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<[KnownStep; 6]> {
+        let mut all = SmallVec::<[KnownStep; 6]>::new();
+        for by in self.group.all() {
+            let key = (
+                self.image(Part::Local, local, by),
+                self.input_image(input, by),
+            );
+            let at = all.iter().position(|it| it.0 == key).unwrap_or_else(|| {
+                let outcome = self.model.step(key.0, key.1);
+                all.push((key, outcome.map(|it| Arc::new(self.judged_step(key.0, it)))));
+                all.len() - 1
+            });
+            let mut image = |at: usize, by| all[at].1.as_ref().map(|it| self.outcome_image(it, by));
+            if by != IDENTITY && image(0, by) != image(at, IDENTITY) {
+                let [own, image] = [(local, input), key]
+                    .map(|(local, input)| self.model.describe((self.model.actor(local), input)));
+                (self.group).refute(|| format!("the step {own} differs from its image {image}"));
+            }
+        }
+        all
+    }
+
+    pub fn is_postponed(&mut self, input: Input) -> bool {
+        let Input::Timeout(timeout) = input else {
+            return false;
+        };
+        let own = self.model.is_postponed(timeout);
+        for by in self.group.others() {
+            let image = self.image(Part::Action, timeout, by);
+            if self.model.is_postponed(image) != own {
+                self.group
+                    .refute(|| "`postpone` prefers an actor".to_owned());
+            }
+        }
+        own
+    }
+
+    /// `running` is a tuple with `NONE` for each actor that is down.
+    pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
+        let Some(own) = self.model.is_due(locals(running), timeout) else {
+            return true;
+        };
+        for by in self.compared() {
+            let image = (
+                self.tuple_image(running, by),
+                self.image(Part::Action, timeout, by),
+            );
+            if self.model.is_due(locals(&image.0), image.1) != Some(own) {
+                self.group.refute(|| "`due` prefers an actor".to_owned());
+            }
+        }
+        own
+    }
+}

@@ -1,0 +1,449 @@
+//! Implements [`IdModel`] with the model's own handlers and properties.
+
+use std::any::Any;
+use std::borrow::Cow;
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use itertools::Itertools;
+use stateright::Model;
+use stateright::actor::{
+    self, ActorModelAction, Command, Envelope, Network, Out, Timers, is_no_op, is_no_op_with_timer,
+};
+
+use super::group::Generator;
+use super::id_model::{Event, Goals, IdModel, Input, Outcome, Part, Record, locals};
+use super::network::{HISTORY, Kind, LOCALS, NONE};
+use super::parts::{Local, Mirrors, Tables};
+use super::table::Id;
+use super::typed::Typed;
+use crate::properties::Property;
+use crate::search::FingerprintBits::Bits128;
+use crate::search::actors::Declined;
+use crate::search::actors::model::renaming::{IdPermutation, Renaming};
+use crate::search::actors::model::span::Span;
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+use crate::search::actors::model::{Mark, PartialSynchrony, State};
+use crate::search::fingerprint::fingerprint;
+use crate::search::synchronous::{Mask, each};
+
+pub struct TypedModel<A: CheckableActor, C, H: History> {
+    pub model: PartialSynchrony<A, C, H>,
+    properties: Vec<Property<PartialSynchrony<A, C, H>>>,
+    parts: Mirrors<A, H>,
+    /// The state that properties without a scope read.
+    judged: Option<Typed<A, H>>,
+    initial: (Vec<Id>, Vec<Id>),
+}
+
+struct ByteCount(usize);
+
+impl Hasher for ByteCount {
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 += bytes.len();
+    }
+
+    fn finish(&self) -> u64 {
+        self.0 as u64
+    }
+}
+
+fn local_of<A: CheckableActor, H>(state: &State<A, H>, actor: usize) -> Local<A> {
+    let timers = state.clocks.iter().flat_map(|it| &it.timers);
+    let own = timers.filter(|((id, _), _)| usize::from(*id) == actor);
+    Local {
+        spans: (own.map(|((_, timer), clock)| (timer.clone(), clock.span))).collect(),
+        ..Local::of(&state.actors, actor)
+    }
+}
+
+fn renamed<A: CheckableActor, H>(
+    local: &Local<A>,
+    renaming: &Renaming<A, H>,
+    to: &IdPermutation,
+) -> Local<A> {
+    let (mut timers, mut choices) = (Timers::new(), local.choices.clone());
+    for timer in local.timers.iter() {
+        timers.set((renaming.timer)(timer, to));
+    }
+    for option in choices.map.values_mut().flatten() {
+        *option = (renaming.random)(option, to);
+    }
+    let spans = (local.spans.iter()).map(|(timer, span)| ((renaming.timer)(timer, to), *span));
+    Local {
+        actor: to.0[local.actor],
+        state: Arc::new((renaming.state)(&local.state, to)),
+        timers,
+        is_crashed: local.is_crashed,
+        choices,
+        storage: (local.storage.as_ref()).map(|it| (renaming.storage)(it, to)),
+        spans: spans.sorted_by(|one, other| one.0.cmp(&other.0)).collect(),
+    }
+}
+
+impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
+    pub fn new(
+        model: &PartialSynchrony<A, C, H>,
+        properties: &[Property<PartialSynchrony<A, C, H>>],
+    ) -> Result<Self, Declined> {
+        let Some(state) = model.init_states().pop() else {
+            return Err(Declined::new("the initial state is outside the boundary"));
+        };
+        let mut typed = Self {
+            model: model.clone(),
+            properties: properties.to_vec(),
+            parts: Mirrors::new(
+                &Tables::default(),
+                Kind::Duplicating,
+                model.model.actors.len(),
+            ),
+            judged: None,
+            initial: Default::default(),
+        };
+        typed.initial = typed.ids_of(&state);
+        (typed.initial.1).sort_by_key(|it| typed.parts.envelopes.hash(*it));
+        Ok(typed)
+    }
+
+    /// The tuple and the envelopes in flight. Each link's envelopes keep their order.
+    pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
+        let actors = 0..self.model.model.actors.len();
+        let mut tuple = vec![
+            self.parts.histories.intern(state.actors.history.clone()),
+            NONE,
+        ];
+        tuple.extend(actors.map(|actor| self.parts.locals.intern(local_of(state, actor))));
+        (tuple, self.parts.copies(&state.actors.network))
+    }
+
+    pub fn envelope(&mut self, envelope: Envelope<A::Msg>) -> Id {
+        self.parts.envelopes.intern(envelope)
+    }
+
+    fn timeout(&mut self, actor: usize, timer: A::Timer) -> Id {
+        (self.parts.actions).intern(ActorModelAction::Timeout(actor.into(), timer))
+    }
+
+    pub fn actions(&self, (actor, input): Event) -> Vec<Action<A>> {
+        match input {
+            Input::Deliver(envelope) => {
+                let Envelope { src, dst, msg } = self.parts.envelopes.get(envelope).clone();
+                vec![ActorModelAction::Deliver { src, dst, msg }]
+            }
+            Input::Timeout(id) | Input::Choose(id) => vec![self.parts.actions.get(id).clone()],
+            Input::Restart => vec![
+                ActorModelAction::Crash(actor.into()),
+                ActorModelAction::Recover(actor.into()),
+            ],
+        }
+    }
+
+    /// Calls the handler of an input, as `ActorModel::next_state` does for a whole state. Returns
+    /// the local state before the handler's commands take effect.
+    fn handle(&self, local: Id, input: Input, out: &mut Out<A>) -> Option<Cow<'_, Local<A>>> {
+        let (model, old) = (&self.model.model, self.parts.locals.get(local));
+        let (id, actor) = (old.actor.into(), &model.actors[old.actor]);
+        let (mut next, mut state) = (Cow::Borrowed(old), Cow::Borrowed(&*old.state));
+        match input {
+            Input::Deliver(envelope) => {
+                let Envelope { src, msg, .. } = self.parts.envelopes.get(envelope);
+                actor.on_msg(id, &mut state, *src, msg.clone(), out);
+                if is_no_op(&state, out) && !matches!(model.init_network, Network::Ordered(_)) {
+                    return None;
+                }
+            }
+            Input::Timeout(action) | Input::Choose(action) => {
+                match self.parts.actions.get(action) {
+                    ActorModelAction::Timeout(_, timer) => {
+                        actor.on_timeout(id, &mut state, timer, out);
+                        if is_no_op_with_timer(&state, out, timer) && self.model.durations.is_none()
+                        {
+                            return None;
+                        }
+                        next.to_mut().timers.cancel(timer);
+                    }
+                    ActorModelAction::SelectRandom { key, random, .. } => {
+                        actor.on_random(id, &mut state, random, out);
+                        next.to_mut().choices.remove(key);
+                    }
+                    _ => unreachable!("only timeouts and choices have ids"),
+                }
+            }
+            Input::Restart => {
+                state = Cow::Owned(actor.on_start(id, &old.storage, out));
+                next.to_mut().timers.cancel_all();
+                next.to_mut().choices.map.clear();
+            }
+        }
+        if let Cow::Owned(state) = state
+            && state != *old.state
+        {
+            next.to_mut().state = Arc::new(state);
+        }
+        Some(next)
+    }
+
+    fn timer(&self, timeout: Id) -> (actor::Id, &A::Timer) {
+        match self.parts.actions.get(timeout) {
+            ActorModelAction::Timeout(id, timer) => (*id, timer),
+            _ => unreachable!("the id is that of a timeout"),
+        }
+    }
+
+    fn running(&self, locals: &[Id]) -> Vec<(actor::Id, &A::State)> {
+        let up = locals.iter().filter(|id| **id != NONE);
+        let up = up.map(|id| self.parts.locals.get(*id));
+        up.map(|local| (local.actor.into(), &*local.state))
+            .collect()
+    }
+}
+
+impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
+    for TypedModel<A, C, H>
+{
+    fn fork(&self) -> Box<dyn IdModel> {
+        Box::new(Self {
+            model: self.model.clone(),
+            properties: self.properties.clone(),
+            parts: self.parts.clone(),
+            judged: None,
+            initial: self.initial.clone(),
+        })
+    }
+
+    fn update(&mut self) {
+        self.parts.update();
+    }
+
+    fn initial(&self) -> (&[Id], &[Id]) {
+        (&self.initial.0, &self.initial.1)
+    }
+
+    fn inputs(&mut self, local: Id) -> Vec<Input> {
+        let Mirrors {
+            locals, actions, ..
+        } = &mut self.parts;
+        let own = locals.get(local).actions().into_iter().skip(1);
+        let ids = own.map(|action| actions.intern(action)).collect_vec();
+        let ids = ids
+            .into_iter()
+            .sorted_by_key(|id| actions.hash(*id))
+            .dedup();
+        let input = |id| match actions.get(id) {
+            ActorModelAction::Timeout(..) => Input::Timeout(id),
+            _ => Input::Choose(id),
+        };
+        ids.map(input).collect()
+    }
+
+    fn step(&mut self, local: Id, input: Input) -> Option<Outcome> {
+        let (mut out, mut sent, old) = (Out::new(), Vec::new(), self.parts.locals.get(local));
+        let (mut next, actor) = (self.handle(local, input, &mut out)?, old.actor);
+        let set = (self.model.durations.as_ref()).map(|_| self.model.timers_in(&out));
+        for command in out {
+            match command {
+                Command::Send(dst, msg) => sent.push(Envelope {
+                    src: actor.into(),
+                    dst,
+                    msg,
+                }),
+                Command::SetTimer(timer, _) => _ = next.to_mut().timers.set(timer),
+                Command::CancelTimer(timer) => _ = next.to_mut().timers.cancel(&timer),
+                Command::ChooseRandom(key, options) => match options.is_empty() {
+                    true => _ = next.to_mut().choices.remove(&key),
+                    false => next.to_mut().choices.insert(key, options),
+                },
+                Command::Save(storage) => next.to_mut().storage = Some(storage),
+            }
+        }
+        if let (Some(set), Cow::Owned(Local { timers, spans, .. })) = (&set, &mut next) {
+            spans.retain(|it| !set.contains_key(&it.0) && timers.iter().contains(&it.0));
+            for (timer, span) in set {
+                spans.insert(
+                    spans.partition_point(|it| it.0 < *timer),
+                    (timer.clone(), *span),
+                );
+            }
+        }
+        Some(Outcome {
+            changes_state: !Arc::ptr_eq(&next.state, &old.state),
+            is_within_bound: self.model.is_within_bound(&next.state),
+            local: match next {
+                Cow::Owned(next) if next != *old => self.parts.locals.intern(next),
+                _ => local,
+            },
+            sent: sent.into_iter().map(|it| self.envelope(it)).collect(),
+            set: (set
+                .into_iter()
+                .flatten()
+                .map(|it| self.timeout(actor, it.0)))
+            .sorted()
+            .collect(),
+            violated: 0,
+        })
+    }
+
+    fn recorded(&mut self, history: Id, record: Record) -> Id {
+        let (model, before) = (&self.model.model, self.parts.histories.get(history));
+        let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);
+        let record = match record.is_received {
+            true => model.record_msg_in,
+            false => model.record_msg_out,
+        };
+        let next = record(&model.cfg, before, Envelope { src, dst, msg }).filter(|it| it != before);
+        next.map_or(history, |it| self.parts.histories.intern(it))
+    }
+
+    fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id {
+        let (renaming, parts) = (&self.model.interchangeable[by.set].1, &mut self.parts);
+        let to = &by.map;
+        match part {
+            Part::Local => parts
+                .locals
+                .intern(renamed(parts.locals.get(id), renaming, to)),
+            Part::History => {
+                (parts.histories).intern((renaming.history)(parts.histories.get(id), to))
+            }
+            Part::Envelope => {
+                let Envelope { src, dst, msg } = parts.envelopes.get(id);
+                let (src, dst, msg) = (to.of(*src), to.of(*dst), (renaming.message)(msg, to));
+                parts.envelopes.intern(Envelope { src, dst, msg })
+            }
+            Part::Action => parts.actions.intern(match parts.actions.get(id).clone() {
+                ActorModelAction::Timeout(actor, timer) => {
+                    ActorModelAction::Timeout(to.of(actor), (renaming.timer)(&timer, to))
+                }
+                ActorModelAction::SelectRandom { actor, key, random } => {
+                    let (actor, random) = (to.of(actor), (renaming.random)(&random, to));
+                    ActorModelAction::SelectRandom { actor, key, random }
+                }
+                _ => unreachable!("only timeouts and choices have ids"),
+            }),
+        }
+    }
+
+    fn hash(&self, part: Part, id: Id) -> u64 {
+        let hash = match part {
+            Part::Local => self.parts.locals.hash(id),
+            Part::History => self.parts.histories.hash(id),
+            Part::Envelope => self.parts.envelopes.hash(id),
+            Part::Action => self.parts.actions.hash(id),
+        };
+        hash as u64
+    }
+
+    fn storage_hash(&self, local: Id) -> u64 {
+        fingerprint(&self.parts.locals.get(local).storage, Bits128) as u64
+    }
+
+    fn size(&self, tuple: &[Id]) -> usize {
+        let mut count = ByteCount(0);
+        self.parts.histories.get(tuple[HISTORY]).hash(&mut count);
+        self.running(locals(tuple)).hash(&mut count);
+        count.0
+    }
+
+    fn state(&self, local: Id) -> &dyn Any {
+        &*self.parts.locals.get(local).state
+    }
+
+    fn history(&self, id: Id) -> &dyn Any {
+        self.parts.histories.get(id)
+    }
+
+    fn actor(&self, local: Id) -> usize {
+        self.parts.locals.get(local).actor
+    }
+
+    fn owner(&self, timeout: Id) -> usize {
+        self.timer(timeout).0.into()
+    }
+
+    fn link(&self, envelope: Id) -> (usize, usize) {
+        let Envelope { src, dst, .. } = *self.parts.envelopes.get(envelope);
+        (src.into(), dst.into())
+    }
+
+    fn spans(&mut self, local: Id) -> Vec<(Id, Span)> {
+        let Local { actor, spans, .. } = self.parts.locals.get(local);
+        let (actor, spans) = (*actor, spans.clone().into_iter());
+        (spans.map(|(timer, span)| (self.timeout(actor, timer), span))).collect()
+    }
+
+    fn is_postponed(&self, timeout: Id) -> bool {
+        self.model.is_postponed(self.timer(timeout).1)
+    }
+
+    fn is_spent(&self, local: Id, envelope: Id) -> bool {
+        let (local, envelope) = (
+            self.parts.locals.get(local),
+            self.parts.envelopes.get(envelope),
+        );
+        (self.model.spent.iter()).any(|is_spent| is_spent(&local.state, &envelope.msg))
+    }
+
+    fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool> {
+        let (id, timer) = self.timer(timeout);
+        (!self.model.due.is_empty()).then(|| self.model.is_due(&self.running(running), id, timer))
+    }
+
+    fn goals(&self, running: &[Id]) -> Goals {
+        let (running, mut goals) = (self.running(running), Goals::default());
+        for (index, liveness) in self.model.liveness.iter().enumerate() {
+            match &liveness.trigger {
+                _ if (liveness.goal)(&running) => {}
+                Some(trigger) if !trigger(&running) => goals.idle |= 1 << index,
+                _ => goals.pending |= 1 << index,
+            }
+        }
+        goals
+    }
+
+    fn judge(
+        &mut self,
+        (tuple, envelopes): (&[Id], &[Id]),
+        down: &[usize],
+        open: Mask,
+    ) -> (bool, Mask) {
+        let Self {
+            model,
+            properties,
+            parts,
+            judged,
+            ..
+        } = self;
+        let mut ids = tuple.to_vec();
+        ids[HISTORY + 1..LOCALS].fill(NONE);
+        envelopes.iter().for_each(|id| parts.send(&mut ids, *id));
+        let judge = |actors| {
+            let state: State<A, H> = PartialSynchrony::<A, C, H>::unstable(actors);
+            let shown =
+                each(open).filter(|it| properties[*it].condition.is_shown_by(model, &state));
+            let shown = shown.map(|index| 1 << index).sum();
+            let is_within = Model::within_boundary(&*model.model, &state.actors);
+            (state.actors, (is_within, shown))
+        };
+        let judged = judged.get_or_insert_with(|| Typed::new(parts, &ids, Kind::Duplicating));
+        if down.is_empty() {
+            return judged.lend(parts, &ids, judge);
+        }
+        let crashed = down
+            .iter()
+            .try_fold(judged.of(parts, &ids).clone(), |actors, actor| {
+                (model.model).next_state(&actors, ActorModelAction::Crash((*actor).into()))
+            });
+        judge(crashed.expect("a crash is always a step")).1
+    }
+
+    fn is_refused(&self) -> bool {
+        (self.model.durations.as_ref()).is_some_and(|it| it.refusal().is_some())
+    }
+
+    fn note(&self, mark: Mark, event: Event) {
+        self.model.note(mark, &self.actions(event)[0]);
+    }
+
+    fn describe(&self, event: Event) -> String {
+        self.model.model.format_action(&self.actions(event)[0])
+    }
+}

@@ -1,0 +1,159 @@
+//! The durations of timers, and the time that each has left.
+
+use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::ops::Range;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use stateright::actor::Id;
+
+use crate::search::actors::model::span::{Span, Ticks};
+
+/// The settings of a model whose timers have durations.
+#[derive(Clone)]
+pub struct Durations {
+    pub resolution: Duration,
+    pub orders_links: bool,
+    /// The first unusable duration that any step has set, as a sentence.
+    refusal: Arc<OnceLock<String>>,
+}
+
+impl Durations {
+    pub fn new(resolution: Duration, orders_links: bool) -> Self {
+        Self {
+            resolution,
+            orders_links,
+            refusal: Arc::default(),
+        }
+    }
+
+    pub fn refusal(&self) -> Option<&String> {
+        self.refusal.get()
+    }
+
+    pub fn refuse(&self, why: impl FnOnce() -> String) {
+        self.refusal.get_or_init(why);
+    }
+
+    /// Rounds down.
+    pub fn ticks(&self, duration: Duration) -> u64 {
+        u64::try_from(duration.as_nanos() / self.resolution.as_nanos()).unwrap_or(u64::MAX)
+    }
+
+    pub fn duration(&self, ticks: u64) -> Duration {
+        let nanoseconds = self.resolution.as_nanos().saturating_mul(ticks.into());
+        Duration::from_nanos_u128(nanoseconds.min(Duration::MAX.as_nanos()))
+    }
+
+    /// An unusable range is refused and replaced by the nearest usable one, so that every step
+    /// stays defined. An empty range means its start, as it does for `stateright::actor::spawn`.
+    pub fn span(&self, range: &Range<Duration>, timer: impl Fn() -> String) -> Span {
+        let resolution = self.resolution;
+        let [least, most] = [range.start, range.end.max(range.start)].map(|duration| {
+            let ticks = self.ticks(duration).clamp(1, Ticks::MAX.into());
+            if duration.is_zero() {
+                self.refuse(|| {
+                    format!(
+                        "{} has no positive least duration, so time could stand still.",
+                        timer()
+                    )
+                });
+            } else if self.duration(ticks) != duration {
+                self.refuse(|| {
+                    format!(
+                        "{} lasts {duration:?}, which is not 1 to 2³² − 1 times the resolution of \
+                         {resolution:?}: see `ModelCheck::resolution`.",
+                        timer()
+                    )
+                });
+            }
+            ticks as Ticks
+        });
+        Span { least, most }
+    }
+}
+
+/// A pending timer.
+#[derive(Clone, Copy, Debug, Hash, PartialEq)]
+pub struct Clock {
+    /// The range with which it was set.
+    pub span: Span,
+    /// It counts down only after stabilisation.
+    pub left: Span,
+}
+
+impl Clock {
+    pub fn new(span: Span) -> Self {
+        Self { span, left: span }
+    }
+}
+
+/// The client of a liveness property, after stabilisation.
+#[derive(Clone, Copy, Debug, Hash, PartialEq)]
+pub struct Client {
+    /// The index of its property.
+    pub property: usize,
+    /// A bit for each envelope that it has sent at this instant, until it has sent all.
+    pub sent: u64,
+    pub clock: Clock,
+}
+
+/// The part of a state that only a model with durations has.
+#[derive(Clone, Debug, Hash, PartialEq)]
+pub struct Clocks<T> {
+    pub timers: BTreeMap<(Id, T), Clock>,
+    pub client: Option<Client>,
+    pub stopwatch: Stopwatch,
+}
+
+/// The times of a run so far, in ticks from stabilisation. They affect no step, and do not tell
+/// states apart, so that a run can return to a state.
+#[derive(Clone, Debug, Default)]
+pub struct Stopwatch {
+    pub now: u64,
+    /// By liveness property.
+    pub waits: Vec<Wait>,
+}
+
+/// How long a run has waited for a goal.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Wait {
+    /// The time of the latest trigger that opened an obligation, or 0.
+    pub since: u64,
+    /// The most ticks from `since` to a moment at which the goal was due.
+    pub longest: Option<u64>,
+}
+
+impl PartialEq for Stopwatch {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Hash for Stopwatch {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
+
+impl<T> Clocks<T> {
+    fn all(&mut self) -> impl Iterator<Item = &mut Clock> {
+        let client = self.client.iter_mut().map(|it| &mut it.clock);
+        self.timers.values_mut().chain(client)
+    }
+
+    /// The most ticks that can pass before the next timeout.
+    pub fn soonest(&self) -> Option<Ticks> {
+        let client = self.client.iter().map(|it| &it.clock);
+        let clocks = self.timers.values().chain(client);
+        clocks.map(|it| it.left.most).min()
+    }
+
+    pub fn stabilise(&mut self) {
+        self.all().for_each(|it| it.left = it.span.begun());
+    }
+
+    pub fn pass(&mut self, ticks: Ticks) {
+        self.all().for_each(|it| it.left = it.left.after(ticks));
+        self.stopwatch.now += u64::from(ticks);
+    }
+}

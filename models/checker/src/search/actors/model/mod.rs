@@ -1,0 +1,530 @@
+//! The definition of partial synchrony for an `ActorModel`, as a model whose steps are that model's.
+//!
+//! The full search and the Explorers step it, and the search from tuples replays its runs on it.
+
+use std::collections::BTreeSet;
+use std::fmt::{self, Debug};
+use std::sync::Arc;
+use std::time::Duration;
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network,
+};
+use stateright::{Model, Path};
+
+use crate::search::distinct::lock;
+
+mod clocks;
+mod liveness;
+mod properties;
+pub mod renaming;
+mod restrictions;
+pub mod scopes;
+pub mod span;
+mod stopwatch;
+mod timed;
+pub mod types;
+
+use clocks::Clocks;
+pub use clocks::Durations;
+pub use liveness::{Liveness, LivenessOf, Running};
+pub use properties::DELIVERIES_END;
+use properties::Obligation;
+use renaming::Renaming;
+use restrictions::Tally;
+pub use restrictions::{Mark, Restrictions};
+pub use timed::waits;
+use types::{Action, CheckableActor, History};
+
+type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
+type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
+type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
+
+/// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`]
+/// makes one, and states the assumptions.
+///
+/// [`ModelCheck::partial_synchrony`]: crate::ModelCheck::partial_synchrony
+#[derive_where(Clone)]
+pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
+    pub(crate) model: Arc<ActorModel<A, C, H>>,
+    pub(crate) bounds: Vec<OnValue<A::State>>,
+    /// The timers that start at stabilisation, with their names.
+    pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
+    pub(crate) due: Vec<IsDue<A>>,
+    pub(crate) spent: Vec<IsSpent<A>>,
+    /// Sorted and disjoint sets of actors.
+    pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
+    /// The safety properties that also cover the runs after stabilisation.
+    pub(crate) throughout: Vec<&'static str>,
+    tally: Arc<Tally<A::Timer>>,
+    /// `None` if the timers take turns.
+    pub(crate) durations: Option<Durations>,
+    pub(super) liveness: Vec<Liveness<A>>,
+    /// By liveness property: the index of its obligation, if it is a *leads to*.
+    obligation_of: Vec<Option<usize>>,
+    obligations: Vec<Obligation<A, C, H>>,
+    /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
+    extends_history: bool,
+    pub(crate) stabilises: bool,
+    /// Whether a message is dropped only if that can matter: to stay within the boundary, or because
+    /// it would arrive after stabilisation.
+    omits_drops: bool,
+}
+
+/// A state of [`PartialSynchrony`].
+#[derive(Clone, Debug, Hash, PartialEq)]
+pub struct Phased<S, T> {
+    /// The state of the `ActorModel`.
+    pub actors: S,
+    is_stable: bool,
+    /// Whether steps still extend the history.
+    pub(crate) has_history: bool,
+    /// The timers that have fired in this round.
+    fired: BTreeSet<(Id, T)>,
+    /// For each obligation: whether it was triggered, and its goal has not followed.
+    pending: Vec<bool>,
+    /// The name of the property whose client runs.
+    client: Option<&'static str>,
+    /// `None` if the timers take turns.
+    pub(super) clocks: Option<Box<Clocks<T>>>,
+}
+
+impl<S, T> Phased<S, T> {
+    /// Whether the system has stabilised.
+    pub fn is_stable(&self) -> bool {
+        self.is_stable
+    }
+
+    pub(super) fn has_client(&self) -> bool {
+        self.client.is_some()
+    }
+}
+
+/// An action of [`PartialSynchrony`].
+#[derive(Clone, Debug, Hash, PartialEq)]
+#[non_exhaustive]
+pub enum PhasedAction<T> {
+    /// An action of the `ActorModel`.
+    Actors(T),
+    /// Faults end.
+    #[non_exhaustive]
+    Stabilise {
+        /// The actors that are down, and stay down.
+        down: Vec<Id>,
+        /// Whether all messages in flight are lost. Otherwise each is delivered once.
+        loses_messages: bool,
+        /// The name of the property whose [client](Liveness::with_client) starts now.
+        client: Option<&'static str>,
+    },
+    /// After stabilisation, if the timers have durations: time passes, and then a timer fires or a
+    /// client's envelope arrives.
+    #[non_exhaustive]
+    Timed {
+        /// The time that passes.
+        after: Duration,
+        /// The timeout or the delivery.
+        action: T,
+    },
+    /// Time passes without a timeout.
+    Wait(Duration),
+}
+
+pub(super) type State<A, H> = Phased<ActorModelState<A, H>, <A as Actor>::Timer>;
+
+fn crashed<A: Actor, H>(actors: &ActorModelState<A, H>) -> Vec<Id> {
+    actors
+        .crashed
+        .iter()
+        .positions(|it| *it)
+        .map_into()
+        .collect()
+}
+
+fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
+    let all = state.actors.actor_states.iter().enumerate();
+    let up = all.filter(|(index, _)| !state.is_stable || !state.actors.crashed[*index]);
+    up.map(|(index, own)| (index.into(), &**own)).collect()
+}
+
+/// Whether only a timeout can happen.
+fn is_quiescent<A: Actor, H>(actors: &ActorModelState<A, H>) -> bool {
+    actors.network.len() == 0 && actors.random_choices.iter().all(|it| it.map.is_empty())
+}
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    pub(crate) fn new(model: Arc<ActorModel<A, C, H>>) -> Self {
+        Self {
+            model,
+            bounds: Vec::new(),
+            postponed: Vec::new(),
+            due: Vec::new(),
+            spent: Vec::new(),
+            interchangeable: Vec::new(),
+            throughout: Vec::new(),
+            tally: Arc::default(),
+            durations: None,
+            liveness: Vec::new(),
+            obligation_of: Vec::new(),
+            obligations: Vec::new(),
+            extends_history: false,
+            stabilises: false,
+            omits_drops: false,
+        }
+    }
+
+    /// The `ActorModel` that takes every step.
+    pub fn actor_model(&self) -> &ActorModel<A, C, H> {
+        &self.model
+    }
+
+    /// The same model with fewer runs, for a search that may need no stabilisation, or have no
+    /// property that reads the network.
+    pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
+        let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
+        Self {
+            stabilises: self.stabilises && stabilises,
+            tally: Arc::default(),
+            omits_drops: hides_network && !is_ordered,
+            ..self.clone()
+        }
+    }
+
+    /// The same model, whose runs stabilise only if that is wanted.
+    pub(super) fn stabilising(&self, stabilises: bool) -> Self {
+        Self {
+            stabilises: self.stabilises && stabilises,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn without_spent(&self) -> Self {
+        Self {
+            spent: Vec::new(),
+            ..self.clone()
+        }
+    }
+
+    /// Whether the model's own boundary, which may read the network, excludes one of these steps.
+    fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
+        let mut steps = actions
+            .iter()
+            .filter_map(|it| self.model.next_state(actors, it.clone()));
+        steps.any(|next| !Model::within_boundary(&*self.model, &next))
+    }
+
+    pub(super) fn is_lossy(&self) -> bool {
+        self.model.lossy_network == LossyNetwork::Yes
+    }
+
+    pub(super) fn is_postponed(&self, timer: &A::Timer) -> bool {
+        self.postponed.iter().any(|(_, is_it)| is_it(timer))
+    }
+
+    pub(super) fn is_due(&self, running: &Running<'_, A>, id: Id, timer: &A::Timer) -> bool {
+        let is_due = self.due.iter().all(|is_due| is_due(running, id, timer));
+        if !is_due {
+            self.tally.note_timer(Mark::HeldBack, timer);
+        }
+        is_due
+    }
+
+    /// Whether steps after stabilisation extend the history.
+    fn keeps_history(&self) -> bool {
+        self.extends_history || !self.throughout.is_empty()
+    }
+
+    pub(super) fn is_within_bound(&self, own: &A::State) -> bool {
+        self.bounds.iter().all(|bound| bound(own))
+    }
+
+    fn is_within(&self, actors: &ActorModelState<A, H>) -> bool {
+        (actors.actor_states.iter()).all(|own| self.is_within_bound(own))
+            && Model::within_boundary(&*self.model, actors)
+    }
+
+    /// A state before stabilisation, for the properties of states and steps.
+    pub(super) fn unstable(actors: ActorModelState<A, H>) -> State<A, H> {
+        Phased {
+            actors,
+            is_stable: false,
+            has_history: true,
+            fired: BTreeSet::new(),
+            pending: Vec::new(),
+            client: None,
+            clocks: None,
+        }
+    }
+
+    fn stabilisations(&self, state: &State<A, H>, actions: &mut Vec<PhasedAction<Action<A>>>) {
+        let down = crashed(&state.actors);
+        let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
+        let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
+        // The model's own liveness properties have no client, and tolerate no crash.
+        let own = (self.keeps_history() && down.is_empty()).then_some(None);
+        let clients = own.into_iter().chain(clients);
+        let may_lose = self.is_lossy() && state.actors.network.len() > 0;
+        for client in clients.unique().filter(|_| self.stabilises) {
+            lock(&self.tally.downs).insert(down.clone());
+            for loses_messages in [false, true].into_iter().filter(|it| may_lose || !it) {
+                actions.push(PhasedAction::Stabilise {
+                    down: down.clone(),
+                    loses_messages,
+                    client,
+                });
+            }
+        }
+    }
+
+    /// The timers that may fire in a quiescent state, if it is their turn.
+    fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
+        let running = running(state);
+        let timers = running.iter().flat_map(|(id, _)| {
+            let own = state.actors.timers_set[usize::from(*id)].iter();
+            own.map(|timer| (*id, timer.clone()))
+        });
+        let is_due = |(id, timer): &(Id, A::Timer)| {
+            let timeout = ActorModelAction::Timeout(*id, timer.clone());
+            self.is_due(&running, *id, timer) && {
+                self.note(Mark::TakenLater, &timeout);
+                self.model.next_state(&state.actors, timeout).is_some()
+            }
+        };
+        timers.filter(is_due).sorted().collect()
+    }
+
+    fn stable_actions(&self, state: &State<A, H>) -> Vec<Action<A>> {
+        let mut actions = Vec::new();
+        if is_quiescent(&state.actors) {
+            let due = self.due(state);
+            let begins_round = due.iter().all(|it| state.fired.contains(it));
+            let next = (due.into_iter()).filter(|it| begins_round || !state.fired.contains(it));
+            actions.extend(next.map(|(id, timer)| ActorModelAction::Timeout(id, timer)));
+        } else {
+            self.model.actions(&state.actors, &mut actions);
+            actions.retain(|action| {
+                matches!(
+                    action,
+                    ActorModelAction::Deliver { .. } | ActorModelAction::SelectRandom { .. }
+                )
+            });
+        }
+        actions
+    }
+
+    fn stabilised(actors: &ActorModelState<A, H>, loses_messages: bool) -> ActorModelState<A, H> {
+        let mut next = actors.clone();
+        next.network = match next.network {
+            Network::Ordered(_) if loses_messages => Network::new_ordered([]),
+            _ if loses_messages => Network::new_unordered_nonduplicating([]),
+            Network::UnorderedDuplicating(set, _) => {
+                Network::new_unordered_nonduplicating(set.iter().cloned())
+            }
+            network => network,
+        };
+        next
+    }
+
+    fn stable_step(
+        &self,
+        actors: &ActorModelState<A, H>,
+        has_history: bool,
+        action: Action<A>,
+    ) -> Option<ActorModelState<A, H>> {
+        let step = |action| self.actor_step(actors, action);
+        // The `ActorModel` leaves a message in flight if its receiver ignores it.
+        let mut next = step(action.clone()).or_else(|| match action {
+            ActorModelAction::Deliver { src, dst, msg } => {
+                step(ActorModelAction::Drop(Envelope { src, dst, msg }))
+            }
+            _ => None,
+        })?;
+        if !has_history {
+            next.history.clone_from(&actors.history);
+        }
+        Some(next)
+    }
+
+    /// A step of the `ActorModel` in which no time passes.
+    fn untimed_step(
+        &self,
+        state: &State<A, H>,
+        action: Action<A>,
+    ) -> Option<ActorModelState<A, H>> {
+        if state.is_stable {
+            return self.stable_step(&state.actors, state.has_history, action);
+        }
+        let Some(mut next) = self.actor_step(&state.actors, action.clone()) else {
+            self.note(Mark::Taken, &action);
+            return None;
+        };
+        if let Network::UnorderedDuplicating(_, last_delivered) = &mut next.network {
+            *last_delivered = None;
+        }
+        let mark = match &next.actor_states {
+            all if !all.iter().all(|own| self.is_within_bound(own)) => Mark::Disabled,
+            _ if !Model::within_boundary(&*self.model, &next) => Mark::Outside,
+            all if *all == state.actors.actor_states && next.history == state.actors.history => {
+                Mark::Taken
+            }
+            _ => Mark::Changed,
+        };
+        self.note(mark, &action);
+        matches!(mark, Mark::Taken | Mark::Changed).then_some(next)
+    }
+
+    /// Drops the messages whose receiver is down, or is no actor.
+    fn without_undeliverable(&self, mut actors: ActorModelState<A, H>) -> ActorModelState<A, H> {
+        loop {
+            let is_absent = |id: Id| actors.crashed.get(usize::from(id)) != Some(&false);
+            let found = actors
+                .network
+                .iter_deliverable()
+                .find(|it| is_absent(it.dst));
+            let Some(envelope) = found.map(|it| it.to_cloned_msg()) else {
+                return actors;
+            };
+            let next = self
+                .model
+                .next_state(&actors, ActorModelAction::Drop(envelope));
+            actors = next.expect("a drop is always a step");
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
+    type State = State<A, H>;
+    type Action = PhasedAction<Action<A>>;
+
+    fn init_states(&self) -> Vec<Self::State> {
+        let within = self
+            .model
+            .init_states()
+            .into_iter()
+            .filter(|it| self.is_within(it));
+        let phased = within.map(|actors| {
+            let mut state = Self::unstable(actors);
+            state.pending = self.pending(None, &state);
+            let clocks = || Box::new(self.initial_clocks(&state.actors));
+            state.clocks = self.durations.is_some().then(clocks);
+            state
+        });
+        phased.collect()
+    }
+
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        if let Some(clocks) = Self::idle_clocks(state) {
+            return actions.extend(self.timed_actions(state, clocks));
+        }
+        if state.is_stable {
+            return actions.extend(
+                self.stable_actions(state)
+                    .into_iter()
+                    .map(PhasedAction::Actors),
+            );
+        }
+        let mut own = Vec::new();
+        self.model.actions(&state.actors, &mut own);
+        let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
+        (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
+        // The Explorers list the actions in this order, and drops are the least interesting.
+        let (mut drops, others): (Vec<_>, Vec<_>) =
+            (own.into_iter()).partition(|action| matches!(action, ActorModelAction::Drop(_)));
+        if self.omits_drops && !drops.is_empty() && !self.meets_boundary(&state.actors, &others) {
+            let may_arrive =
+                |it: &Envelope<_>| self.stabilises && usize::from(it.dst) < self.model.actors.len();
+            drops.retain(|action| matches!(action, ActorModelAction::Drop(it) if may_arrive(it)));
+        }
+        actions.extend(others.into_iter().map(PhasedAction::Actors));
+        self.stabilisations(state, actions);
+        actions.extend(drops.into_iter().map(PhasedAction::Actors));
+    }
+
+    fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
+        let (mut fired, mut clocks) = (state.fired.clone(), state.clocks.clone());
+        let (mut is_stable, mut client) = (state.is_stable, state.client);
+        let actors = match action {
+            PhasedAction::Stabilise {
+                loses_messages,
+                client: own,
+                ..
+            } => {
+                (is_stable, client) = (true, own);
+                (clocks.iter_mut()).for_each(|it| self.stabilise_clocks(it, state, client));
+                Self::stabilised(&state.actors, loses_messages)
+            }
+            PhasedAction::Actors(action) => match &mut clocks {
+                Some(clocks) => {
+                    let next = self.untimed_step(state, action.clone())?;
+                    self.note_timers(clocks, (&state.actors, &action, &next));
+                    next
+                }
+                None => {
+                    // A timer fires again only after all that are due, and so begins the next round.
+                    if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
+                        && !fired.insert((*id, timer.clone()))
+                    {
+                        fired = BTreeSet::from([(*id, timer.clone())]);
+                    }
+                    self.untimed_step(state, action)?
+                }
+            },
+            PhasedAction::Timed { after, action } => {
+                self.pass(clocks.as_mut()?, after)?;
+                self.fire(state, clocks.as_mut()?, action)?
+            }
+            PhasedAction::Wait(time) => {
+                self.pass(clocks.as_mut()?, time)?;
+                state.actors.clone()
+            }
+        };
+        let mut next = Phased {
+            actors: match is_stable {
+                true => self.without_undeliverable(actors),
+                false => actors,
+            },
+            is_stable,
+            has_history: !is_stable || self.keeps_history(),
+            fired,
+            pending: Vec::new(),
+            client,
+            clocks,
+        };
+        next.pending = self.pending(Some(state), &next);
+        self.measure(state, &mut next);
+        Some(next)
+    }
+
+    fn as_svg(&self, path: Path<Self::State, Self::Action>) -> Option<String> {
+        let (states, actions): (Vec<_>, Vec<_>) = path.into_vec().into_iter().unzip();
+        let own = actions.into_iter().flatten().map(|action| match action {
+            PhasedAction::Actors(action) => Some(action),
+            _ => None,
+        });
+        let (initial, own) = (
+            states.into_iter().next()?.actors,
+            own.collect::<Option<Vec<_>>>()?,
+        );
+        self.model
+            .as_svg(Path::from_actions(&*self.model, initial, &own)?)
+    }
+
+    fn format_action(&self, action: &Self::Action) -> String {
+        match action {
+            PhasedAction::Actors(action) => self.model.format_action(action),
+            PhasedAction::Timed { after, action } => {
+                format!("{} after {after:?}", self.model.format_action(action))
+            }
+            other => format!("{other:?}"),
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> Debug for PartialSynchrony<A, C, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PartialSynchrony")
+            .field("liveness", &self.liveness)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,261 @@
+//! Properties and fairness under partial synchrony.
+//!
+//! A run that never stabilises satisfies every liveness property, so the prefix needs no fairness.
+//! The state remembers each obligation that the prefix leaves open.
+
+use std::sync::Arc;
+
+use derive_where::derive_where;
+use stateright::actor::{ActorModel, ActorModelAction};
+
+use super::{Liveness, PartialSynchrony, PhasedAction, State, is_quiescent, running};
+use crate::properties::{Condition, Fairness, OnState, Property};
+use crate::search::FingerprintBits::Bits64;
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+use crate::search::distinct::{Distinct, lock};
+use crate::search::fingerprint::fingerprint;
+
+/// A property that every check of liveness has. Reports list it only if it is violated.
+pub const DELIVERIES_END: &str = "after stabilisation, deliveries end and the next timer can fire";
+
+const ROUNDS: &str =
+    "timeouts after stabilisation, in rounds and only while no message is in flight";
+
+/// One case of a *leads to*.
+#[derive_where(Clone)]
+pub struct Obligation<A: CheckableActor, C, H: History> {
+    /// `None` if the goal is due once, from the start.
+    trigger: Option<OnState<PartialSynchrony<A, C, H>>>,
+    goal: OnState<PartialSynchrony<A, C, H>>,
+}
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    /// The open obligations after a step, or in an initial state.
+    pub(super) fn pending(&self, before: Option<&State<A, H>>, state: &State<A, H>) -> Vec<bool> {
+        let is_pending = |(index, it): (usize, &Obligation<A, C, H>)| {
+            let was_pending = before.map_or(it.trigger.is_none(), |before| before.pending[index]);
+            (was_pending || it.trigger.as_ref().is_some_and(|it| it(self, state)))
+                && !(it.goal)(self, state)
+        };
+        self.obligations
+            .iter()
+            .enumerate()
+            .map(is_pending)
+            .collect()
+    }
+}
+
+impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
+    /// The condition that these obligations are met in the runs to which the property `applies`.
+    fn obliged(
+        &mut self,
+        added: Vec<Obligation<A, C, H>>,
+        applies: OnState<Self>,
+    ) -> Condition<Self> {
+        let (first, cases) = (self.obligations.len(), added.len());
+        self.obligations.extend(added);
+        Condition::leads_to(
+            cases,
+            move |model: &Self, state, case| applies(model, state) && state.pending[first + case],
+            move |_, state, case| !state.pending[first + case],
+        )
+    }
+
+    /// Adds a liveness property to the model, and returns it as a property of the model.
+    #[track_caller]
+    pub(crate) fn add(&mut self, liveness: Liveness<A>) -> Property<Self> {
+        let Liveness {
+            name,
+            trigger,
+            goal,
+            down,
+            expected,
+            deadline,
+            client,
+            ..
+        } = liveness.clone();
+        assert!(
+            self.durations.is_some() || deadline.is_none() && client.is_none(),
+            "{name:?} has a deadline or a client: call `ModelCheck::with_durations` before adding it"
+        );
+        let (actors, crashes_max) = (self.model.actors.len(), self.model.max_crashes);
+        if let Some(id) = down.iter().flatten().find(|id| usize::from(**id) >= actors) {
+            panic!("{name:?} tolerates {id:?}, but the model has only {actors} actors");
+        }
+        let mut receivers = client.iter().flat_map(|it| it.1()).map(|it| it.dst);
+        if let Some(id) = receivers.find(|id| usize::from(*id) >= actors) {
+            panic!(
+                "the client of {name:?} sends to {id:?}, but the model has only {actors} actors"
+            );
+        }
+        let most = down.iter().map(Vec::len).max().unwrap_or(0);
+        assert!(
+            most <= crashes_max,
+            "{name:?} needs max_crashes({most}), but the model has {crashes_max}"
+        );
+        let index = self.liveness.len();
+        self.liveness.push(liveness);
+        (self.obligation_of).push(trigger.is_some().then_some(self.obligations.len()));
+        self.stabilises = true;
+        let applies: OnState<Self> = Arc::new(move |model, state| model.applies(state, index));
+        let goal: OnState<Self> = Arc::new(move |_, state| goal(&running(state)));
+        let condition = match trigger {
+            None => Condition::eventually_always(move |model: &Self, state| {
+                let is_due = applies(model, state) && !goal(model, state);
+                if is_due {
+                    lock(&model.tally.due).insert(name);
+                }
+                !is_due
+            }),
+            Some(trigger) => {
+                let trigger: OnState<Self> = Arc::new(move |_, state| trigger(&running(state)));
+                let trigger = Some(trigger);
+                self.obliged(vec![Obligation { trigger, goal }], applies)
+            }
+        };
+        Property {
+            expected,
+            ..Property::holds(name, condition)
+        }
+    }
+
+    /// A property of the `ActorModel`. Safety covers the states before stabilisation, unless it is
+    /// in [`Self::throughout`]. Liveness covers the runs in which all actors recover.
+    pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
+        let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
+            Arc::new(move |model, state| holds(&model.model, &state.actors))
+        };
+        let applies: OnState<Self> = Arc::new(|_, state| {
+            state.is_stable && state.client.is_none() && !state.actors.crashed.contains(&true)
+        });
+        let if_it_applies = |goal| -> OnState<Self> {
+            let (goal, applies) = (on_state(goal), Arc::clone(&applies));
+            Arc::new(move |model, state| !applies(model, state) || goal(model, state))
+        };
+        self.extends_history |= property.condition.is_liveness();
+        self.stabilises |= property.condition.is_liveness();
+        let name = property.name;
+        let condition = match property.condition.clone() {
+            Condition::Always(holds) => Condition::always(move |model: &Self, state| {
+                state.is_stable && !model.throughout.contains(&name)
+                    || holds(&model.model, &state.actors)
+            }),
+            Condition::Sometimes(holds) => Condition::sometimes(move |model: &Self, state| {
+                !state.is_stable && holds(&model.model, &state.actors)
+            }),
+            Condition::EveryStep(holds) => {
+                Condition::every_step(move |model: &Self, from, action, to| {
+                    let action = match action {
+                        PhasedAction::Actors(it) | PhasedAction::Timed { action: it, .. }
+                            if model.throughout.contains(&name) =>
+                        {
+                            Some(it)
+                        }
+                        _ => unstable_action(from, action),
+                    };
+                    action.is_none_or(|it| holds(&model.model, &from.actors, it, &to.actors))
+                })
+            }
+            Condition::SomeStep(holds) => {
+                Condition::some_step(move |model: &Self, from, action, to| {
+                    let action = unstable_action(from, action);
+                    action.is_some_and(|it| holds(&model.model, &from.actors, it, &to.actors))
+                })
+            }
+            Condition::InfinitelyOften(goal) => Condition::InfinitelyOften(if_it_applies(goal)),
+            Condition::EventuallyAlways(goal) => Condition::EventuallyAlways(if_it_applies(goal)),
+            Condition::Eventually(goal) => {
+                let (trigger, goal) = (None, on_state(goal));
+                self.obliged(vec![Obligation { trigger, goal }], applies)
+            }
+            Condition::LeadsTo {
+                cases,
+                trigger,
+                goal,
+            } => {
+                let of_case = |case| {
+                    let [trigger, goal] = [&trigger, &goal].map(Arc::clone).map(|holds| {
+                        on_state(Arc::new(move |model, state| holds(model, state, case)))
+                    });
+                    let trigger = Some(trigger);
+                    Obligation { trigger, goal }
+                };
+                self.obliged((0..cases).map(of_case).collect(), applies)
+            }
+        };
+        Property {
+            name: property.name,
+            condition,
+            expected: property.expected,
+            bound: property.bound.clone().map(on_state),
+        }
+    }
+
+    pub(crate) fn deliveries_end() -> Property<Self> {
+        let is_over =
+            |_: &Self, state: &State<A, H>| !state.is_stable || is_quiescent(&state.actors);
+        Property::holds(DELIVERIES_END, Condition::infinitely_often(is_over))
+    }
+
+    /// `added` has assumptions on the `ActorModel`, which come first.
+    pub(crate) fn fairness(added: &[Fairness<ActorModel<A, C, H>>]) -> Vec<Fairness<Self>> {
+        let deliveries = Distinct::new(Bits64);
+        let class = |hash: u128| (hash >> 64) as u64;
+        let defaults = [
+            Fairness::weak(
+                "each delivery after stabilisation, when faults, duplication and bounds have ended",
+                move |_, action: &Action<A>| {
+                    let identity = || deliveries.identify(action, fingerprint(action, Bits64));
+                    matches!(action, ActorModelAction::Deliver { .. })
+                        .then(|| class(identity().fingerprint))
+                },
+            ),
+            Fairness::weak(ROUNDS, |_, action: &Action<A>| {
+                matches!(action, ActorModelAction::Timeout(..)).then_some(0)
+            }),
+            Fairness::weak(
+                "each pending random choice",
+                move |_, action: &Action<A>| match action {
+                    ActorModelAction::SelectRandom { actor, key, .. } => {
+                        Some(class(fingerprint(&(actor, key), Bits64)))
+                    }
+                    _ => None,
+                },
+            ),
+        ];
+        let lifted = |Fairness {
+                          name,
+                          strength,
+                          class,
+                      }| Fairness {
+            name,
+            strength,
+            class: Arc::new(move |model: &Self, action| match action {
+                PhasedAction::Actors(action) => class(&*model.model, action),
+                _ => None,
+            }),
+        };
+        added.iter().cloned().chain(defaults).map(lifted).collect()
+    }
+
+    /// Replaces the rounds in the result of [`Self::fairness`]. The durations decide which timer
+    /// fires, so a run only must not stop.
+    pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
+        for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
+            *it = Fairness::weak(
+                "the passing of time after stabilisation, while no message is in flight",
+                |_, action| matches!(action, PhasedAction::Timed { .. }).then_some(0),
+            );
+        }
+    }
+}
+
+fn unstable_action<'a, S, T, U>(
+    from: &super::Phased<S, T>,
+    action: &'a PhasedAction<U>,
+) -> Option<&'a U> {
+    match action {
+        PhasedAction::Actors(action) if !from.is_stable => Some(action),
+        _ => None,
+    }
+}

@@ -1,0 +1,188 @@
+//! Records which steps the restrictions of a model remove, and which timers fire.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Mutex, PoisonError, RwLock};
+
+use derive_where::derive_where;
+use itertools::Itertools;
+use stateright::actor::{ActorModelAction, Id};
+
+use super::{Liveness, PartialSynchrony};
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+use crate::search::distinct::lock;
+
+/// What has happened to a step.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub enum Mark {
+    /// Before stabilisation: it was taken, with or without a change of an actor's state or the history.
+    Changed,
+    Taken,
+    /// A bound, the boundary or `postpone` has removed it.
+    Disabled,
+    Outside,
+    Postponed,
+    /// After stabilisation: its timer was set, it was taken, or it was not due.
+    Pending,
+    TakenLater,
+    HeldBack,
+}
+
+impl Mark {
+    fn bit(self) -> u8 {
+        1 << self as u8
+    }
+}
+
+#[derive_where(Default)]
+pub struct Tally<T> {
+    /// The marks of each timer.
+    timers: RwLock<BTreeMap<T, u8>>,
+    /// The kinds of steps that the bounds have removed, and those that the boundary has.
+    removed: Mutex<[BTreeSet<String>; 2]>,
+    has_changed: AtomicBool,
+    /// The sets of actors with which the full search has stabilised.
+    pub downs: Mutex<BTreeSet<Vec<Id>>>,
+    /// The *eventually always* properties whose goal it has found false after that.
+    pub due: Mutex<BTreeSet<&'static str>>,
+}
+
+/// The effects of a model's restrictions on a whole search.
+pub struct Restrictions {
+    /// One sentence for each.
+    pub lines: Vec<String>,
+    /// Whether they have removed every step before stabilisation that changes an actor or the
+    /// history.
+    pub remove_all: bool,
+    /// The liveness properties that were told to tolerate only empty lists of actors.
+    pub tolerate_nobody: Vec<&'static str>,
+    /// After the full search: those that tolerate crashes which no run has.
+    pub lack_crashes: Vec<&'static str>,
+    /// After the full search without durations: those whose goal is never false.
+    pub never_due: Vec<&'static str>,
+}
+
+/// The name of a value's variant, or else the whole value.
+fn kind(value: &impl Debug) -> String {
+    let text = format!("{value:?}");
+    let name = text.split(['(', '{']).next().unwrap_or_default().trim_end();
+    if name.is_empty() { &text } else { name }.to_owned()
+}
+
+impl<T: Clone + Ord> Tally<T> {
+    pub fn note_timer(&self, mark: Mark, timer: &T) {
+        let marks = self
+            .timers
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(timer)
+            .copied();
+        if marks.unwrap_or(0) & mark.bit() == 0 {
+            let mut timers = self.timers.write().unwrap_or_else(PoisonError::into_inner);
+            *timers.entry(timer.clone()).or_default() |= mark.bit();
+        }
+    }
+}
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    pub(in crate::search::actors) fn note(&self, mark: Mark, action: &Action<A>) {
+        if let ActorModelAction::Timeout(_, timer) = action {
+            self.tally.note_timer(mark, timer);
+        }
+        if mark == Mark::Changed && !self.tally.has_changed.load(Relaxed) {
+            self.tally.has_changed.store(true, Relaxed);
+        }
+        if matches!(mark, Mark::Disabled | Mark::Outside) {
+            let steps = match action {
+                ActorModelAction::Deliver { msg, .. } => format!("deliveries of {}", kind(msg)),
+                ActorModelAction::Drop(_) => "drops".to_owned(),
+                ActorModelAction::Timeout(_, timer) => format!("timeouts of {}", kind(timer)),
+                ActorModelAction::Crash(_) | ActorModelAction::Recover(_) => "restarts".to_owned(),
+                ActorModelAction::SelectRandom { .. } => "random choices".to_owned(),
+            };
+            lock(&self.tally.removed)[usize::from(mark == Mark::Outside)].insert(steps);
+        }
+    }
+
+    /// Starts the record again, for another search.
+    pub(in crate::search::actors) fn forget_marks(&self) {
+        (self
+            .tally
+            .timers
+            .write()
+            .unwrap_or_else(PoisonError::into_inner))
+        .clear();
+        *lock(&self.tally.removed) = Default::default();
+        self.tally.has_changed.store(false, Relaxed);
+    }
+
+    /// The effects of the restrictions on all searches of this value so far.
+    pub(crate) fn restrictions(&self) -> Restrictions {
+        let timers = self
+            .tally
+            .timers
+            .read()
+            .unwrap_or_else(PoisonError::into_inner);
+        let kinds = (timers.iter().map(|(timer, marks)| (kind(timer), *marks)))
+            .into_grouping_map()
+            .reduce(|all, _, marks| all | marks);
+        let named = |with: u8, without: u8| {
+            let own = kinds
+                .iter()
+                .filter(|it| it.1 & with != 0 && it.1 & without == 0);
+            Some(own.map(|it| it.0).sorted().join(", ")).filter(|it| !it.is_empty())
+        };
+        let ([disabled, outside], mut lines) = (&*lock(&self.tally.removed), Vec::new());
+        match disabled.iter().join(", ") {
+            _ if self.bounds.is_empty() => {}
+            steps if steps.is_empty() => lines.push("the bound removes no step".to_owned()),
+            steps => lines.push(format!("the bound removes {steps}")),
+        }
+        lines.extend(
+            (!outside.is_empty())
+                .then(|| format!("the boundary removes {}", outside.iter().join(", "))),
+        );
+        for (name, is_it) in &self.postponed {
+            let own = timers
+                .iter()
+                .filter(|it| it.1 & Mark::Postponed.bit() != 0 && is_it(it.0));
+            lines.push(match own.map(|it| kind(it.0)).unique().join(", ") {
+                own if own.is_empty() => format!("postponing {name} removes no step"),
+                own => format!("{name} start at stabilisation: {own}"),
+            });
+        }
+        let (earlier, later) = (
+            Mark::Changed.bit() | Mark::Taken.bit(),
+            Mark::TakenLater.bit(),
+        );
+        if self.stabilises && !self.due.is_empty() {
+            let held = |without| named(Mark::HeldBack.bit(), without);
+            lines.push(held(0).map_or("`due` removes no step".to_owned(), |it| {
+                format!("`due` removes timeouts of {it}")
+            }));
+            lines.extend(held(later).map(|it| format!("never fired after stabilisation: {it}")));
+        }
+        lines.extend(named(u8::MAX, earlier | later).map(|it| format!("never fired: {it}")));
+        let removes = !disabled.is_empty()
+            || !outside.is_empty()
+            || named(Mark::Postponed.bit(), 0).is_some();
+        let (downs, due) = (lock(&self.tally.downs), lock(&self.tally.due));
+        let those = |has: &dyn Fn(&Liveness<A>) -> bool| {
+            self.liveness
+                .iter()
+                .filter(|it| has(it))
+                .map(|it| it.name)
+                .collect()
+        };
+        Restrictions {
+            lines,
+            remove_all: removes && !self.tally.has_changed.load(Relaxed),
+            tolerate_nobody: those(&|it| it.tolerates_nobody && it.down.iter().all(Vec::is_empty)),
+            lack_crashes: those(&|it| !it.down[1..].iter().all(|set| downs.contains(set))),
+            never_due: those(&|it| {
+                it.trigger.is_none() && self.durations.is_none() && !due.contains(it.name)
+            }),
+        }
+    }
+}

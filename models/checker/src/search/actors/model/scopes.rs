@@ -1,0 +1,198 @@
+//! Properties that declare which parts of a state they read.
+
+use std::any::Any;
+use std::fmt::{self, Debug};
+use std::hash::Hash;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use itertools::Itertools;
+
+use crate::search::erased::ErasedState;
+
+/// A function of an actor's state or of the history, whose type is erased.
+pub type Reader<T> = Arc<dyn Fn(&dyn Any) -> T + Send + Sync>;
+type Relation = Arc<dyn Fn(&dyn Any, &dyn Any) -> bool + Send + Sync>;
+type Joint = Arc<dyn Fn(&[ErasedState], &dyn Any) -> bool + Send + Sync>;
+
+fn typed<T: 'static>(value: &dyn Any) -> &T {
+    value
+        .downcast_ref()
+        .expect("the builder has checked the types")
+}
+
+pub fn reader<S: 'static, T>(read: impl Fn(&S) -> T + Send + Sync + 'static) -> Reader<T> {
+    Arc::new(move |value| read(typed(value)))
+}
+
+fn relation<S: 'static, T: 'static>(
+    holds: impl Fn(&S, &T) -> bool + Send + Sync + 'static,
+) -> Relation {
+    Arc::new(move |one, other| holds(typed(one), typed(other)))
+}
+
+/// One way to show a property. It reads an actor's state only through a *view*.
+#[derive(Clone)]
+pub enum Clause {
+    History(Reader<bool>),
+    /// The view of some actor is in this relation with the history.
+    Actor(Reader<ErasedState>, Relation),
+    /// The views of two different actors are in this relation.
+    Pair(Reader<ErasedState>, Relation),
+    /// The view of every actor is `true`.
+    Every(Reader<ErasedState>),
+    /// The views of all actors are in this relation with the history.
+    Joint(Reader<ErasedState>, Joint),
+    /// An actor's states before and after a step are in this relation.
+    Step(Relation),
+}
+
+impl Clause {
+    pub fn step<S: 'static>(shows: impl Fn(&S, &S) -> bool + Send + Sync + 'static) -> Self {
+        Self::Step(relation(shows))
+    }
+
+    pub fn view(&self, state: &dyn Any) -> Option<ErasedState> {
+        match self {
+            Self::Actor(view, _)
+            | Self::Pair(view, _)
+            | Self::Every(view)
+            | Self::Joint(view, _) => Some(view(state)),
+            Self::History(_) | Self::Step(_) => None,
+        }
+    }
+
+    /// Evaluates the clause on a whole state, without a cache.
+    pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
+        let mut views = states.iter().filter_map(|it| self.view(*it));
+        match self {
+            Self::History(shows) => shows(history),
+            Self::Actor(_, shows) => views.any(|it| shows(it.as_any(), history)),
+            Self::Pair(_, shows) => {
+                (views.permutations(2)).any(|it| shows(it[0].as_any(), it[1].as_any()))
+            }
+            Self::Every(_) => views.all(|it| *it.revealed()),
+            Self::Joint(_, shows) => shows(&views.collect_vec(), history),
+            Self::Step(_) => false,
+        }
+    }
+}
+
+/// The conditions of an [invariant](crate::ModelCheck::invariant), all of which must hold. `S` is an
+/// actor's state, and `H` is the history.
+///
+/// A *view* copies the part of an actor's state that a condition reads. The search evaluates the
+/// condition once for each distinct argument, so a smaller view makes it faster.
+#[must_use = "return it to `ModelCheck::invariant`"]
+pub struct Invariant<S, H>(pub(crate) Vec<Clause>, pub(crate) PhantomData<fn(&S, &H)>);
+
+impl<S: 'static, H: 'static> Invariant<S, H> {
+    /// Adds a condition on the history.
+    pub fn history(mut self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
+        self.0.push(Clause::History(reader(move |it| !holds(it))));
+        self
+    }
+
+    /// Adds a condition on each actor and the history.
+    pub fn each_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails = relation(move |own, history| !holds(own, history));
+        self.0.push(Clause::Actor(view, fails));
+        self
+    }
+
+    /// Adds a condition on each ordered pair of different actors.
+    pub fn each_pair<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &V) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails = relation(move |one, other| !holds(one, other));
+        self.0.push(Clause::Pair(view, fails));
+        self
+    }
+
+    /// Adds a condition on the views of all actors together, and the history.
+    pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&[&V], &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let view = reader(move |state| ErasedState::new(view(state)));
+        let fails: Joint = Arc::new(move |all, history| {
+            !holds(
+                &all.iter().map(ErasedState::revealed).collect_vec(),
+                typed(history),
+            )
+        });
+        self.0.push(Clause::Joint(view, fails));
+        self
+    }
+}
+
+/// The alternatives of a [witness](crate::ModelCheck::witness), one of which some run must reach.
+/// [`Invariant`] describes the views.
+#[must_use = "return it to `ModelCheck::witness`"]
+pub struct Witness<S, H>(pub(crate) Invariant<S, H>);
+
+impl<S: 'static, H: 'static> Witness<S, H> {
+    /// The history satisfies a condition.
+    pub fn history(self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
+        Self(self.0.history(move |it| !holds(it)))
+    }
+
+    /// Some actor and the history satisfy a condition.
+    pub fn some_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        self,
+        view: impl Fn(&S) -> V + Send + Sync + 'static,
+        holds: impl Fn(&V, &H) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        Self(
+            self.0
+                .each_actor(view, move |own, history| !holds(own, history)),
+        )
+    }
+
+    /// All actors satisfy a condition at the same time.
+    pub fn all_actors(mut self, holds: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
+        let view = reader(move |state| ErasedState::new(holds(state)));
+        self.0.0.push(Clause::Every(view));
+        self
+    }
+}
+
+impl<S, H> Debug for Invariant<S, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Invariant").finish_non_exhaustive()
+    }
+}
+
+impl<S, H> Debug for Witness<S, H> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Witness").finish_non_exhaustive()
+    }
+}
+
+/// What is known about the properties of an `ActorModel`.
+#[derive(Clone, Default)]
+pub struct Scopes {
+    /// The properties whose types hide the network and the crashes.
+    pub typed: Vec<&'static str>,
+    /// The clauses of those that also have a scope.
+    pub clauses: Vec<(&'static str, Clause)>,
+    /// Whether the user has declared that the others, and the boundary, ignore the network.
+    pub is_declared: bool,
+    /// The exceptions to that declaration.
+    pub reads_network: Vec<&'static str>,
+}
+
+impl Scopes {
+    pub fn ignores_network(&self, name: &'static str) -> bool {
+        self.typed.contains(&name) || self.is_declared && !self.reads_network.contains(&name)
+    }
+}

@@ -1,0 +1,91 @@
+//! The times of a run with durations. They confirm the search's results, and reports show them.
+
+use std::time::Duration;
+
+use stateright::actor::Id;
+
+use super::clocks::Stopwatch;
+use super::{PartialSynchrony, PhasedAction, State, crashed, running};
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+
+impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
+    /// Whether the goal of the liveness property with this index is due, but false.
+    pub(in crate::search::actors) fn is_waiting(&self, state: &State<A, H>, index: usize) -> bool {
+        match self.obligation_of[index] {
+            Some(obligation) => state.pending[obligation],
+            None => !(self.liveness[index].goal)(&running(state)),
+        }
+    }
+
+    /// Updates the stopwatch for a step.
+    pub(super) fn measure(&self, before: &State<A, H>, next: &mut State<A, H>) {
+        if !next.is_stable || next.clocks.is_none() {
+            return;
+        }
+        for index in 0..self.liveness.len() {
+            let was_waiting = before.is_stable && self.is_waiting(before, index);
+            let is_waiting = self.is_waiting(next, index);
+            let Some(Stopwatch { now, waits }) = next.clocks.as_mut().map(|it| &mut it.stopwatch)
+            else {
+                return;
+            };
+            let wait = &mut waits[index];
+            if !was_waiting && self.obligation_of[index].is_some() {
+                wait.since = *now;
+            }
+            if was_waiting || is_waiting {
+                wait.longest = wait.longest.max(Some(*now - wait.since));
+            }
+        }
+    }
+
+    /// Whether the liveness property with this index covers the runs through a state.
+    pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
+        let liveness = &self.liveness[index];
+        state.is_stable
+            && state.client == liveness.client.as_ref().map(|_| liveness.name)
+            && liveness.down.contains(&crashed(&state.actors))
+    }
+
+    /// The longest time for which the run to a state has waited for the goal of a property.
+    pub(crate) fn waited(&self, state: &State<A, H>, property: &str) -> Option<Duration> {
+        let index = self.liveness.iter().position(|it| it.name == property)?;
+        let clocks = state.clocks.as_ref();
+        let stopwatch = &clocks.filter(|_| self.applies(state, index))?.stopwatch;
+        Some(self.durations().duration(stopwatch.waits[index].longest?))
+    }
+
+    /// Whether the run to a state has missed the deadline of a property.
+    pub(crate) fn is_overdue(&self, state: &State<A, H>, property: &str) -> bool {
+        let liveness = self.liveness.iter().find(|it| it.name == property);
+        let deadline = liveness.and_then(|it| it.deadline);
+        deadline.is_some() && self.waited(state, property) > deadline
+    }
+
+    /// The time of an action from stabilisation, if time passes in it.
+    pub(crate) fn time_of(
+        &self,
+        state: &State<A, H>,
+        action: &PhasedAction<Action<A>>,
+    ) -> Option<Duration> {
+        let (PhasedAction::Timed { after, .. } | PhasedAction::Wait(after)) = action else {
+            return None;
+        };
+        let now = state.clocks.as_ref()?.stopwatch.now;
+        Some(self.durations().duration(now).saturating_add(*after))
+    }
+
+    /// Each timer of a stable state, with the earliest and the latest time of its expiry.
+    pub(crate) fn expiries<'a>(
+        &'a self,
+        state: &'a State<A, H>,
+    ) -> impl Iterator<Item = (Id, &'a A::Timer, [Duration; 2])> {
+        let clocks = state.clocks.iter().filter(|_| state.is_stable);
+        clocks.flat_map(move |clocks| {
+            let at =
+                move |left| (self.durations()).duration(clocks.stopwatch.now + u64::from(left));
+            let timers = clocks.timers.iter();
+            timers.map(move |((id, timer), it)| (*id, timer, [it.left.least, it.left.most].map(at)))
+        })
+    }
+}

@@ -1,0 +1,281 @@
+//! Alternates between the two phases, so that a shallow violation of liveness is found early.
+//!
+//! The points at which the phases alternate depend only on counts. No result therefore depends on the
+//! number of threads.
+
+use itertools::Itertools;
+
+use super::Declined;
+use super::asynchronous::prefix::Prefix;
+use super::asynchronous::subsumption::TupleId;
+use super::ids::network::HISTORY;
+use super::ids::{Cache, Part, at, locals};
+use super::plan::Plan;
+use super::stable::Searches;
+use super::verdicts::conclusions::Facts;
+use super::verdicts::findings::{Finding, Method, Script};
+use crate::properties::{End, Progress};
+use crate::search::Settings;
+use crate::search::monitor::Monitor;
+use crate::search::synchronous::Mask;
+
+/// The second phase catches up whenever the expanded states have doubled, up to this many. Later,
+/// they grow by [`LATER_FACTOR`], because a large batch can be sorted.
+const DOUBLING_MAX: usize = 1 << 14;
+const LATER_FACTOR: usize = 256;
+/// The most states or tuples between two checks whether the search is over.
+const CHUNK: usize = 1024;
+
+const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \
+                                show the obligation, also after a crash.";
+
+pub struct Searched {
+    pub end: End,
+    pub progress: Progress,
+    pub facts: Facts,
+    pub findings: Vec<Finding<Script>>,
+}
+
+/// Receives the findings so far.
+pub type Publish<'a> = Option<&'a dyn Fn(Searched)>;
+
+struct Phases<'a> {
+    plan: &'a Plan,
+    settings: &'a Settings<'a>,
+    monitor: Monitor<'a>,
+    publish: Publish<'a>,
+    prefix: Prefix<'a>,
+    stable: Searches,
+    /// The number of tuples from which the second phase has started.
+    visited: usize,
+    witnessed: Mask,
+    /// The properties that cannot get a witness any more.
+    complete: Mask,
+    /// Why the tuples are not all the ways to stabilise.
+    refusal: Option<String>,
+}
+
+pub fn search(
+    mut cache: Cache,
+    plan: &Plan,
+    settings: &Settings<'_>,
+    publish: Publish<'_>,
+) -> Result<Searched, Declined> {
+    let initial = cache.model.initial().0.to_vec();
+    if !plan
+        .downs
+        .iter()
+        .all(|it| cache.model.judge((&initial, &[]), &it.actors, 0).0)
+    {
+        return Err(Declined::new(
+            "the boundary depends on which actors are down",
+        ));
+    }
+    let mut phases = Phases {
+        plan,
+        settings,
+        monitor: Monitor::start(settings),
+        publish,
+        stable: Searches::new(&cache, plan),
+        prefix: Prefix::new(cache, plan)?,
+        visited: 0,
+        witnessed: 0,
+        complete: 0,
+        refusal: None,
+    };
+    let end = phases.run()?;
+    phases.complete = Mask::MAX * Mask::from(matches!(end, End::Exhausted | End::Boundary(_)));
+    let searched = phases.result(end);
+    phases.prefix.steps.cache.group.check()?;
+    settings
+        .options
+        .progress
+        .inspect(|report| report(&searched.progress));
+    Ok(searched)
+}
+
+impl Phases<'_> {
+    fn run(&mut self) -> Result<End, Declined> {
+        let mut next_batch = 0;
+        loop {
+            let (expanded, is_complete) = (self.prefix.search.expanded, self.prefix.is_complete());
+            self.monitor
+                .enter(self.prefix.search.progress, String::new());
+            if is_complete {
+                self.finish_prefix()?;
+            }
+            if is_complete || expanded >= next_batch {
+                next_batch = 1.max(
+                    expanded
+                        * if expanded < DOUBLING_MAX {
+                            2
+                        } else {
+                            LATER_FACTOR
+                        },
+                );
+                if let Some(end) = self.catch_up()? {
+                    return Ok(end);
+                }
+            }
+            if let Some(end) = self.end()? {
+                return Ok(end);
+            }
+            if is_complete {
+                self.stable.check_spent()?;
+                let outside = self.prefix.firsts.iter().filter(|it| it.is_none()).count();
+                return Ok(if outside == 0 {
+                    End::Exhausted
+                } else {
+                    End::Boundary(outside)
+                });
+            }
+            self.prefix
+                .expand((expanded / 256).clamp(1, CHUNK).min(next_batch - expanded))?;
+        }
+    }
+
+    fn finish_prefix(&mut self) -> Result<(), Declined> {
+        let Prefix {
+            search,
+            steps,
+            firsts,
+            ..
+        } = &mut self.prefix;
+        search.finish();
+        if !self.stable.is_empty() {
+            let within = firsts.iter().positions(Option::is_some);
+            self.refusal =
+                steps.failed_condition(within.map(|it| search.tuples.get(it as TupleId)));
+        }
+        steps.spent.check(&mut steps.cache)?;
+        steps.cache.group.check()?;
+        let is_early = |it: &Method| matches!(it, Method::States | Method::Steps);
+        self.complete =
+            super::plan::mask(self.plan.methods.iter().positions(is_early)) & !self.plan.throughout;
+        self.publish();
+        Ok(())
+    }
+
+    /// Starts the second phase from the new tuples.
+    fn catch_up(&mut self) -> Result<Option<End>, Declined> {
+        let Prefix {
+            search,
+            steps,
+            firsts,
+            ..
+        } = &self.prefix;
+        let (mut batch, total) = (Vec::from_iter(self.visited..firsts.len()), firsts.len());
+        if self.stable.is_empty() {
+            self.visited = total;
+            return Ok(None);
+        }
+        if batch.len() > CHUNK {
+            // Tuples with the same disks soon reach the same states, which are then still cached.
+            let (model, mut hashes) = (&steps.cache.model, Vec::new());
+            batch.sort_by_cached_key(|id| {
+                let tuple = search.tuples.get(*id as TupleId);
+                let disk = |it: &_| {
+                    *Option::get_or_insert_with(at(&mut hashes, *it), || model.storage_hash(*it))
+                };
+                (
+                    locals(tuple).iter().map(disk).collect_vec(),
+                    model.hash(Part::History, tuple[HISTORY]),
+                )
+            });
+        }
+        for chunk in batch.chunks(CHUNK) {
+            let Prefix { search, firsts, .. } = &self.prefix;
+            let phase = format!(
+                "after stabilisation, {}% of the tuples so far",
+                100 * self.visited / total
+            );
+            self.monitor.enter(search.progress, phase);
+            let starts = chunk
+                .iter()
+                .filter_map(|id| Some((firsts[*id]?, search.tuples.get(*id as TupleId))));
+            self.stable
+                .visit_tuples(&self.monitor, self.plan, &starts.collect_vec());
+            self.visited += chunk.len();
+            if let end @ Some(_) = self.end()? {
+                return Ok(end);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reports new witnesses, and returns the reason to stop before the search is exhausted.
+    fn end(&mut self) -> Result<Option<End>, Declined> {
+        self.prefix.steps.cache.group.check()?;
+        let new = (self.prefix.witnessed | self.stable.witnessed(self.plan)) & !self.witnessed;
+        self.witnessed |= new;
+        self.plan.announce(new, self.settings);
+        if self.plan.is_ended_by(self.witnessed, self.settings) {
+            return Ok(Some(End::Found));
+        }
+        if new != 0 {
+            self.publish();
+        }
+        let limit = self.monitor.limit(self.prefix.search.progress.unique, 0);
+        Ok(
+            match self.stable.has_reached_limit() || self.prefix.search.is_full() {
+                true => limit.or(Some(End::Memory)),
+                false => limit.filter(|_| {
+                    !self.prefix.is_complete() || self.visited < self.prefix.firsts.len()
+                }),
+            },
+        )
+    }
+
+    fn publish(&mut self) {
+        if let Some(publish) = self.publish {
+            publish(self.result(End::Interrupted));
+        }
+    }
+
+    fn finding(&mut self, index: usize) -> Finding<Script> {
+        let (method, is_complete) = (self.plan.methods[index], self.complete >> index & 1 == 1);
+        let is_safety = matches!(method, Method::States | Method::Steps);
+        if let Some(script) = self.prefix.witness(index) {
+            return Finding::Witness(script);
+        }
+        if is_safety && self.plan.throughout >> index & 1 == 0 {
+            return if is_complete {
+                Finding::Absent(None)
+            } else {
+                Finding::Unknown
+            };
+        }
+        let dropped = self.prefix.obligations.dropped | self.stable.dropped();
+        let is_dropped = matches!(method, Method::Liveness(own) if dropped >> own & 1 == 1);
+        match (
+            self.stable
+                .finding(&self.monitor, (index, method), is_complete),
+            &self.refusal,
+        ) {
+            (Finding::Absent(_), Some(why)) => Finding::Refused(why.clone()),
+            (Finding::Absent(_), None) if is_dropped => {
+                Finding::Refused(DROPS_OBLIGATION.to_owned())
+            }
+            (finding, _) => {
+                finding.map(|((number, _), stable)| self.prefix.script(number, stable, is_safety))
+            }
+        }
+    }
+
+    fn result(&mut self, end: End) -> Searched {
+        Searched {
+            end,
+            findings: (0..self.plan.methods.len())
+                .map(|it| self.finding(it))
+                .collect(),
+            progress: Progress {
+                elapsed: self.monitor.elapsed(),
+                ..self.prefix.search.progress
+            },
+            facts: Facts {
+                tuples: Some(self.prefix.firsts.iter().flatten().count()),
+                ..Facts::default()
+            },
+        }
+    }
+}

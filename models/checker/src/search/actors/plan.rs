@@ -1,0 +1,268 @@
+//! Describes a check without the model's types, and chooses a method for each property.
+
+use itertools::Itertools;
+use stateright::actor::{self, Network};
+
+use super::Declined;
+use super::ids::Properties;
+use super::ids::table::Id;
+use super::ids::typed_model::TypedModel;
+use super::model::scopes::Scopes;
+use super::model::span::Span;
+use super::model::types::{CheckableActor, History};
+use super::model::{DELIVERIES_END, PartialSynchrony};
+use super::verdicts::findings::Method;
+use crate::properties::{Condition, Parts, Property};
+use crate::search::Settings;
+use crate::search::synchronous::Mask;
+
+/// A set of actors that stay down.
+#[derive(Clone)]
+pub struct Down {
+    pub actors: Vec<usize>,
+    /// The properties that tolerate it.
+    pub properties: Mask,
+}
+
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Kind {
+    EventuallyAlways,
+    LeadsTo,
+    /// No goal is ever due. The search looks only for deliveries that never end, and for
+    /// violations of safety if the configurations check it.
+    DeliveriesEnd,
+}
+
+/// A liveness property without the model's types.
+#[derive(Clone)]
+pub struct Goal {
+    /// Its index among the model's liveness properties.
+    pub property: usize,
+    pub kind: Kind,
+    /// Whether it is expected to hold, and whether its violation ends the whole search.
+    pub expected: bool,
+    pub ends_search: bool,
+    /// In ticks.
+    pub deadline: Option<i64>,
+    /// The interval and the envelopes of its client.
+    pub client: Option<(Span, Vec<Id>)>,
+    /// Whether links keep their order from stabilisation on, and from the first timeout on.
+    pub is_ordered: [bool; 2],
+}
+
+impl Goal {
+    /// The same runs, in which no goal is ever due.
+    pub fn never_due(&self) -> Self {
+        Self {
+            kind: Kind::DeliveriesEnd,
+            deadline: None,
+            ..self.clone()
+        }
+    }
+}
+
+/// The masks have a bit for each selected property, unless they say otherwise.
+#[derive(Clone)]
+pub struct Plan {
+    pub properties: Properties,
+    pub methods: Vec<Method>,
+    /// The properties whose witness ends the search.
+    pub ending: Mask,
+    /// The safety properties, and all properties that are expected to hold.
+    pub safety: Mask,
+    pub expected: Mask,
+    /// The safety properties that also cover the runs after stabilisation.
+    pub throughout: Mask,
+    pub crashes_max: usize,
+    /// Whether the search with durations forgets spent messages.
+    pub forgets_in_exchanges: bool,
+    /// Whether the user has declared that the code without a scope ignores the network.
+    pub is_declared: bool,
+    /// A bit for each of the model's liveness properties that is a *leads to*.
+    pub leads_to: Mask,
+    /// The sets of actors that stay down for the selected liveness properties. The first is empty.
+    pub downs: Vec<Down>,
+    /// The same for safety, which covers the runs of all liveness properties. Those without a
+    /// client share the last of `goals`.
+    pub safety_downs: Vec<Down>,
+    /// If timers have durations: the model's liveness properties, and one without a goal or a client.
+    pub goals: Vec<Goal>,
+}
+
+pub fn mask(indexes: impl Iterator<Item = usize>) -> Mask {
+    indexes.map(|index| 1 << index).sum()
+}
+
+fn method<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    scopes: &Scopes,
+    Property {
+        name, condition, ..
+    }: &Property<PartialSynchrony<A, C, H>>,
+) -> Result<Method, Declined> {
+    let is_typed = scopes.typed.contains(name);
+    match (
+        model.liveness.iter().position(|it| it.name == *name),
+        condition,
+    ) {
+        (Some(own), _) => Ok(Method::Liveness(own)),
+        _ if *name == DELIVERIES_END => Ok(Method::DeliveriesEnd),
+        (_, Condition::Always(_) | Condition::Sometimes(_)) if scopes.ignores_network(name) => {
+            Ok(Method::States)
+        }
+        (_, Condition::EveryStep(_)) if is_typed => Ok(Method::Steps),
+        (_, Condition::Always(_) | Condition::Sometimes(_)) => Err(Declined(format!(
+            "'{name}' may read the network: see `ModelCheck::always` and `ModelCheck::ignore_network`"
+        ))),
+        _ => Err(Declined(format!(
+            "'{name}' needs every state with its messages"
+        ))),
+    }
+}
+
+/// The sets of actors that stay down for these properties, each of which has its index and its sets.
+fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
+    let mut all = vec![Down {
+        actors: Vec::new(),
+        properties: 0,
+    }];
+    for (index, sets) in properties {
+        for actors in sets
+            .iter()
+            .map(|set| set.iter().copied().map_into().collect_vec())
+        {
+            match all.iter_mut().find(|it| it.actors == actors) {
+                Some(known) => known.properties |= 1 << index,
+                None => all.push(Down {
+                    actors,
+                    properties: 1 << index,
+                }),
+            }
+        }
+    }
+    all
+}
+
+/// The liveness property with this index. One beyond the last has no client, and no goal.
+fn goal<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    typed: &mut TypedModel<A, C, H>,
+    (property, ends_search): (usize, bool),
+) -> Goal {
+    let (durations, liveness) = (model.durations(), model.liveness.get(property));
+    let is_ordered = matches!(model.model.init_network, Network::Ordered(_));
+    Goal {
+        property,
+        kind: match liveness.map(|it| &it.trigger) {
+            Some(Some(_)) => Kind::LeadsTo,
+            Some(None) => Kind::EventuallyAlways,
+            None => Kind::DeliveriesEnd,
+        },
+        expected: liveness.is_none_or(|it| it.expected),
+        ends_search,
+        deadline: (liveness.and_then(|it| it.deadline))
+            .map(|it| durations.ticks(it).min(1 << 62) as i64),
+        client: (liveness.and_then(|_| model.client_of(property)))
+            .map(|(span, all)| (span, all.into_iter().map(|it| typed.envelope(it)).collect())),
+        is_ordered: [is_ordered, is_ordered || durations.orders_links],
+    }
+}
+
+impl Plan {
+    pub fn new<A: CheckableActor, C, H: History>(
+        (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
+        typed: &mut TypedModel<A, C, H>,
+        scopes: &Scopes,
+        settings: &Settings<'_>,
+    ) -> Result<Self, Declined> {
+        if properties
+            .len()
+            .max(model.liveness.len() + usize::from(!model.throughout.is_empty()))
+            > Mask::BITS as usize
+        {
+            return Err(Declined(format!(
+                "it takes at most {} properties",
+                Mask::BITS
+            )));
+        }
+        let methods: Vec<Method> = properties
+            .iter()
+            .map(|it| method(model, scopes, it))
+            .try_collect()?;
+        let those = |has: &dyn Fn(&Property<_>) -> bool| mask(properties.iter().positions(has));
+        let throughout = those(&|it| model.throughout.contains(&it.name));
+        if throughout != 0 && model.durations.is_none() {
+            return Err(Declined::new(
+                "safety after stabilisation needs `ModelCheck::with_durations`",
+            ));
+        }
+        let ending = those(&|it| {
+            let is_unexpected = it.expected != it.condition.witness_is_example();
+            settings.options.stop_at == Some(it.name) || settings.fails_fast && is_unexpected
+        });
+        let bit = |own| mask(methods.iter().positions(|it| *it == Method::Liveness(own)));
+        let (liveness, plain, nobody) = (
+            model.liveness.iter().enumerate(),
+            model.liveness.len(),
+            [Vec::new()],
+        );
+        let runs = (liveness.clone())
+            .map(|(at, it)| (it.client.as_ref().map_or(plain, |_| at), &it.down[..]));
+        let goals = (0..=plain).filter(|_| model.durations.is_some());
+        let clauses = scopes
+            .clauses
+            .iter()
+            .map(|(name, clause)| (those(&|it| it.name == *name), clause.clone()));
+        Ok(Self {
+            properties: Properties {
+                names: properties.iter().map(|it| it.name).collect(),
+                liveness: model.liveness.iter().map(|it| it.name).collect(),
+                clauses: clauses.filter(|it| it.0 != 0).collect(),
+                unscoped: those(&|it| {
+                    !it.condition.is_liveness() && scopes.clauses.iter().all(|own| own.0 != it.name)
+                }),
+            },
+            ending,
+            safety: those(&|it| !it.condition.is_liveness() && !it.condition.witness_is_example()),
+            expected: those(&|it| it.expected),
+            throughout,
+            crashes_max: model.model.max_crashes,
+            forgets_in_exchanges: model.durations.is_some() && !model.spent.is_empty(),
+            is_declared: scopes.is_declared,
+            leads_to: mask(model.liveness.iter().positions(|it| it.trigger.is_some())),
+            downs: downs(
+                liveness
+                    .filter(|it| bit(it.0) != 0)
+                    .map(|(at, it)| (at, &it.down[..])),
+            ),
+            safety_downs: downs(
+                runs.chain([(plain, &nobody[..])])
+                    .filter(|_| throughout != 0),
+            ),
+            goals: goals
+                .map(|own| goal(model, typed, (own, bit(own) & ending != 0)))
+                .collect(),
+            methods,
+        })
+    }
+
+    /// Whether the search ends once these properties have witnesses.
+    pub fn is_ended_by(&self, witnessed: Mask, settings: &Settings<'_>) -> bool {
+        let wanted = mask(
+            self.methods
+                .iter()
+                .positions(|it| *it != Method::DeliveriesEnd),
+        );
+        witnessed & self.ending != 0 || settings.stops_when_decided && wanted & !witnessed == 0
+    }
+
+    /// Reports the violations among these properties, while the search goes on.
+    pub fn announce(&self, witnessed: Mask, settings: &Settings<'_>) {
+        for index in crate::search::synchronous::each(witnessed & self.safety) {
+            settings.announce(
+                self.properties.names[index],
+                self.expected >> index & 1 == 1,
+            );
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! The entry to the reduced searches: safety by subsumption, and liveness from every tuple.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+
+use itertools::Itertools;
+use stateright::actor::{ActorModel, Network};
+
+use super::Declined;
+use super::ids::group::Group;
+use super::ids::typed_model::TypedModel;
+use super::ids::{Cache, IdModel, locals};
+use super::model::scopes::Scopes;
+use super::model::types::{CheckableActor, History};
+use super::model::{PartialSynchrony, PhasedAction};
+use super::phases::{self, Publish, Searched};
+use super::plan::Plan;
+use super::verdicts::conclusions::{Conclusions, Reduced, blank};
+use super::verdicts::replay;
+use crate::properties::{Exploration, Parts, Run, Verdict};
+use crate::search::Settings;
+use crate::search::explore::panic_message;
+use crate::search::synchronous::each;
+
+/// Receives the verdicts that are known while the search goes on.
+pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
+
+/// Turns a result into verdicts. Fails if the model does not confirm a run.
+type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
+
+pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
+    let panicked = |it: Box<_>| {
+        Err(Declined(format!(
+            "the model panicked: {}",
+            panic_message(&*it)
+        )))
+    };
+    catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
+}
+
+/// Checks the parts of the symmetry that do not depend on a run.
+fn check_symmetry(cache: &mut Cache, plan: &Plan) {
+    let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
+    let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
+    if !cache.is_closed(&envelopes)
+        || group
+            .others()
+            .any(|by| cache.tuple_image(&tuple, by)[..] != tuple)
+    {
+        group.refute(|| "the actors differ in the initial state".to_owned());
+    }
+    for downs in [&plan.downs, &plan.safety_downs] {
+        for (down, by) in downs.iter().cartesian_product(&group.generators) {
+            let image = down
+                .actors
+                .iter()
+                .map(|it| group.actor(*it, by.number))
+                .sorted()
+                .collect_vec();
+            let tolerant = downs
+                .iter()
+                .find(|it| it.actors == image)
+                .map_or(0, |it| it.properties);
+            if let Some(index) = each(down.properties & !tolerant).next() {
+                let name = names
+                    .get(index)
+                    .map_or("a property".to_owned(), |it| format!("'{it}'"));
+                group.refute(|| format!("{name} lets only some actors stay down"));
+            }
+        }
+    }
+    for (goal, name) in plan.goals.iter().zip(names) {
+        if goal
+            .client
+            .as_ref()
+            .is_some_and(|it| !cache.is_closed(&it.1))
+        {
+            group.refute(|| format!("the client of '{name}' prefers an actor"));
+        }
+    }
+}
+
+/// Searches with these sets of interchangeable actors, and again without them if that fails.
+/// Returns a note on the symmetry.
+fn search(
+    (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
+    settings: &Settings<'_>,
+    (publish, conclude, restart): (Publish<'_>, &mut Conclude<'_>, &dyn Fn()),
+) -> Result<Option<String>, Declined> {
+    let actors = locals(model.initial().0).len();
+    let cache = |sets| {
+        Cache::new(
+            model.fork(),
+            Group::new(actors, sets),
+            plan.properties.clone(),
+        )
+    };
+    let mut attempt = |mut cache: Cache| {
+        check_symmetry(&mut cache, plan);
+        cache.group.check()?;
+        conclude(phases::search(cache, plan, settings, publish)?)
+    };
+    let symmetric = cache(sets);
+    let group = Arc::clone(&symmetric.group);
+    let why = match guarded(|| attempt(symmetric)) {
+        result if group.order() == 1 => return result.map(|()| None),
+        Ok(()) => {
+            let how = match group.is_sampled.load(Relaxed) {
+                true => {
+                    "checked in every step, but only on a sample of the tuples for goals and for properties without a scope"
+                }
+                false => "checked in every step and property",
+            };
+            return Ok(Some(format!("{} permutations, {how}", group.order())));
+        }
+        Err(why) => group.check().err().unwrap_or(why).0,
+    };
+    let note = format!("not used, because {why}");
+    if settings.explains_search {
+        eprintln!("note: symmetry is {note}");
+    }
+    restart();
+    attempt(cache(&[])).map(|()| Some(note))
+}
+
+/// Checks a model by subsumption, and its liveness from every tuple.
+///
+/// # Errors
+///
+/// If the model needs the full search, which also reports a panic with its run.
+pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    _: &Arc<PartialSynchrony<A, C, H>>,
+    parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    settings: (&Settings<'_>, Early<'_, PartialSynchrony<A, C, H>>),
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    let why = match reduce(parts, scopes, settings) {
+        Err(Declined(why)) if !model.spent.is_empty() => why,
+        result => return result,
+    };
+    model.forget_marks();
+    let reduced = reduce(
+        (&model.without_spent(), properties, fairness),
+        scopes,
+        settings,
+    )?;
+    eprintln!("note: `spent` is not used, because {why}");
+    Ok(reduced)
+}
+
+fn reduce<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
+    scopes: &Scopes,
+    (settings, early): (&Settings<'_>, Early<'_, PartialSynchrony<A, C, H>>),
+) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
+    guarded(|| {
+        let mut typed = TypedModel::new(model, properties)?;
+        let plan = Plan::new(parts, &mut typed, scopes, settings)?;
+        if !matches!(model.model.init_network, Network::UnorderedDuplicating(..)) {
+            return Err(Declined::new("it needs a duplicating network"));
+        }
+        let (untyped, typed) = (typed.fork(), std::cell::RefCell::new(typed));
+        let concluded = |Searched {
+                             end,
+                             progress,
+                             facts,
+                             findings,
+                         }| {
+            let (typed, mut conclusions) = (&mut *typed.borrow_mut(), Conclusions { parts, facts });
+            typed.update();
+            let verdicts = properties.iter().zip(findings).map(|(property, finding)| {
+                conclusions.verdict(property, finding.map(|it| replay::run_of(typed, &it)))
+            });
+            let mut verdicts: Vec<_> = verdicts.try_collect()?;
+            conclusions.apply_refusal(&mut verdicts);
+            let exploration = Exploration {
+                progress,
+                end,
+                verdicts,
+                ..blank()
+            };
+            Ok(Reduced {
+                exploration,
+                facts: conclusions.facts,
+            })
+        };
+        let publish = |searched| _ = early.map(|early| concluded(searched).map(early));
+        let (sets, mut reduced) = (
+            Vec::from_iter(model.interchangeable.iter().map(|it| &it.0[..])),
+            None,
+        );
+        let conclude = &mut |searched| concluded(searched).map(|it| reduced = Some(it));
+        let publish: Publish<'_> = early.and(Some(&publish));
+        let symmetry = search(
+            (&*untyped, &sets, &plan),
+            settings,
+            (publish, conclude, &|| model.forget_marks()),
+        )?;
+        let mut reduced = reduced.expect("the search has concluded");
+        reduced.facts.symmetry = symmetry;
+        Ok(reduced)
+    })
+}
+
+/// [`explore_tuples`] for a model that never stabilises.
+pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
+    model: &Arc<ActorModel<A, C, H>>,
+    (_, properties, _): Parts<'_, ActorModel<A, C, H>>,
+    scopes: &Scopes,
+    (settings, early): (&Settings<'_>, Early<'_, ActorModel<A, C, H>>),
+) -> Result<Reduced<ActorModel<A, C, H>>, Declined> {
+    let mut phased = PartialSynchrony::new(Arc::clone(model));
+    let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
+    let phased = Arc::new(phased);
+    // The `ActorModel` also remembers the last delivery, so it takes the steps again.
+    let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
+        let mut own = Run::of(run.initial.actors);
+        for (action, _) in run.steps {
+            if let PhasedAction::Actors(action) = action {
+                let next = stateright::Model::next_state(&**model, own.last(), action.clone());
+                own.steps
+                    .push((action, next.expect("the run has been replayed")));
+            }
+        }
+        own
+    };
+    let own = |Reduced {
+                   exploration: found,
+                   facts,
+               }| {
+        let verdicts = found
+            .verdicts
+            .into_iter()
+            .zip(properties)
+            .map(|(verdict, property)| Verdict {
+                property: property.clone(),
+                answer: verdict.answer,
+                is_vacuous: verdict.is_vacuous,
+                witness: verdict.witness.map(own_run),
+            });
+        let (progress, end, verdicts) = (found.progress, found.end, verdicts.collect());
+        let exploration = Exploration {
+            progress,
+            end,
+            verdicts,
+            ..blank()
+        };
+        Reduced { exploration, facts }
+    };
+    let publish = |reduced| _ = early.map(|early| early(own(reduced)));
+    let early: Early<'_, _> = early.and(Some(&publish));
+    explore_tuples(&phased, (&phased, &lifted, &[]), scopes, (settings, early)).map(own)
+}

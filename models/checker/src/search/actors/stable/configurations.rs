@@ -1,0 +1,343 @@
+//! The configurations after stabilisation, and the steps of their actors.
+
+use foldhash::HashMap;
+use smallvec::SmallVec;
+
+use crate::search::actors::ids::group::Permutation;
+use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::network::{HISTORY, LAST_DELIVERED, LOCALS, NONE};
+use crate::search::actors::ids::spent::Spent;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Event, Goals, Input, Tuple, at, locals};
+use crate::search::actors::model::Mark;
+use crate::search::actors::model::span::Span;
+use crate::search::actors::plan::Down;
+use crate::search::synchronous::Mask;
+
+/// More messages in flight suggest that deliveries multiply them without end.
+pub const IN_FLIGHT_MAX: usize = 256;
+/// The limits are checked once in so many states.
+pub const CHECK_EVERY: u32 = 1 << 12;
+
+/// In a configuration, this position has the index of a [`Down`].
+const DOWN: usize = LAST_DELIVERED;
+
+pub type Words = SmallVec<[Id; 24]>;
+
+/// The number of a *configuration*: a tuple, and the actors that stay down. Unless safety is
+/// checked, it has the initial history, and `NONE` for those actors.
+pub type Configuration = u32;
+
+/// The safety properties that are checked after stabilisation.
+#[derive(Clone, Copy)]
+pub struct Safety {
+    /// Those that have no witness yet.
+    pub open: Mask,
+    /// Whether any of them can see which actors are down.
+    pub sees_crashes: bool,
+}
+
+/// An [`Outcome`](crate::search::actors::ids::Outcome) with one history. Its lists are numbers for
+/// [`Configurations::lists`].
+#[derive(Clone, Copy)]
+pub struct Step {
+    local: Id,
+    history: Id,
+    /// The envelopes to actors.
+    sent: u32,
+    pub set: u32,
+    pub violated: Mask,
+}
+
+/// What the search needs to know about an envelope.
+#[derive(Clone, Copy, Default)]
+pub struct Route {
+    /// From 1 on, in the order in which this search has met them. Ids depend on the timing of
+    /// threads.
+    pub rank: u32,
+    pub sender: u32,
+    pub receiver: u32,
+}
+
+pub struct Configurations {
+    pub cache: Cache,
+    pub downs: Vec<Down>,
+    pub safety: Option<Safety>,
+    /// The number of words in a configuration.
+    pub width: usize,
+    all: Lists,
+    /// By configuration, unless safety is checked.
+    goals: Vec<Goals>,
+    /// The configurations that violate properties without a scope.
+    shown: HashMap<Configuration, Mask>,
+    /// Whether any local state so far has a pending random choice.
+    pub may_choose: bool,
+    /// By local state.
+    inputs: HashMap<Id, Vec<Input>>,
+    spans: HashMap<Id, Vec<(Id, Span)>>,
+    /// By actor and class: the local state that stands for all of them while the actor is down.
+    representatives: HashMap<(usize, u32), Id>,
+    /// By history, local state and input.
+    steps: HashMap<(Id, Id, Input), Option<Step>>,
+    /// Lists of envelopes, and sorted lists of timeouts.
+    pub lists: Lists,
+    /// `None` if spent messages are delivered like any other.
+    pub spent: Option<Spent>,
+    /// By envelope.
+    routes: Vec<Route>,
+    envelopes: u32,
+    /// The *leads to* properties whose trigger a step has made false before the goal was true.
+    pub dropped: Mask,
+}
+
+impl Configurations {
+    /// The first of `downs` is empty.
+    pub fn new(cache: &Cache, downs: Vec<Down>, safety: Option<Safety>) -> Self {
+        Self {
+            cache: cache.fork(safety.map_or(0, |it| it.open)),
+            downs,
+            safety,
+            width: cache.model.initial().0.len(),
+            all: Lists::default(),
+            goals: Vec::new(),
+            shown: HashMap::default(),
+            may_choose: false,
+            inputs: HashMap::default(),
+            spans: HashMap::default(),
+            representatives: HashMap::default(),
+            steps: HashMap::default(),
+            lists: Lists::default(),
+            spent: None,
+            routes: Vec::new(),
+            envelopes: 0,
+            dropped: 0,
+        }
+    }
+
+    pub fn words(&self, configuration: Configuration) -> &[Id] {
+        self.all.get(configuration)
+    }
+
+    /// The actors that stay down.
+    #[inline]
+    pub fn down(&self, words: &[Id]) -> &[usize] {
+        &self.downs[words[DOWN] as usize].actors
+    }
+
+    /// The same words with `NONE` for each actor that is down.
+    pub fn running(&self, words: &[Id]) -> Tuple {
+        let mut running = Tuple::from_slice(&words[..self.width]);
+        (self.down(words).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
+        running
+    }
+
+    pub fn is_due(&mut self, configuration: Configuration, timeout: Id) -> bool {
+        let running = self.running(self.words(configuration));
+        self.cache.is_due(&running, timeout)
+    }
+
+    pub fn goals(&self, configuration: Configuration) -> Goals {
+        self.goals
+            .get(configuration as usize)
+            .copied()
+            .unwrap_or_default()
+    }
+
+    /// The safety properties that have no witness yet.
+    #[inline]
+    pub fn open(&self) -> Mask {
+        self.safety.map_or(0, |it| it.open)
+    }
+
+    fn needs_whole_states(&self) -> bool {
+        self.open() & self.cache.properties.unscoped != 0
+    }
+
+    /// The open state properties that a configuration violates. The one `before` it violates none,
+    /// and may be empty.
+    #[inline]
+    pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
+        if self.open() == 0 {
+            return 0;
+        }
+        let mut shown = self.cache.shown_in_scopes(before, &words[..self.width]);
+        if self.needs_whole_states() {
+            let configuration = self.intern(words);
+            shown |= self.shown.get(&configuration).unwrap_or(&0);
+        }
+        shown & self.open()
+    }
+
+    /// The timeouts and the random choices of the running actors.
+    pub fn inputs(&self, words: &[Id]) -> impl Iterator<Item = Event> {
+        let running = self.running(words).into_iter().skip(LOCALS).enumerate();
+        let own = |(actor, local)| self.inputs[&local].iter().map(move |input| (actor, *input));
+        running.filter(|it| it.1 != NONE).flat_map(own)
+    }
+
+    fn learn_inputs(&mut self, actor: usize, local: Id) {
+        self.inputs.entry(local).or_insert_with(|| {
+            let inputs = self.cache.model.inputs(local);
+            (inputs.iter()).for_each(|input| self.cache.note(Mark::Pending, (actor, *input)));
+            self.may_choose |= inputs.iter().any(|it| matches!(it, Input::Choose(_)));
+            inputs
+        });
+    }
+
+    /// The timeouts of the running actors, with their ranges.
+    pub fn spans(&mut self, configuration: Configuration) -> Vec<(Id, Span)> {
+        let (running, mut all) = (self.running(self.words(configuration)), Vec::new());
+        for &local in locals(&running).iter().filter(|it| **it != NONE) {
+            all.extend_from_slice(
+                (self.spans.entry(local)).or_insert_with(|| self.cache.model.spans(local)),
+            );
+        }
+        all
+    }
+
+    /// The envelope must have been [added](Self::add_route), or sent by a step.
+    #[inline]
+    pub fn route(&self, envelope: Id) -> Route {
+        self.routes[envelope as usize]
+    }
+
+    pub fn add_route(&mut self, envelope: Id) -> Route {
+        let route = at(&mut self.routes, envelope);
+        if route.rank == 0 {
+            let link = <[usize; 2]>::from(self.cache.model.link(envelope));
+            [route.sender, route.receiver] = link.map(|it| it.min(NONE as usize) as u32);
+            self.envelopes += 1;
+            route.rank = self.envelopes;
+        }
+        *route
+    }
+
+    /// The configuration with which these words begin.
+    pub fn intern(&mut self, words: &[Id]) -> Configuration {
+        let (words, known) = (&words[..self.width], self.all.len());
+        let (number, down) = (self.all.intern(words), &self.downs[words[DOWN] as usize]);
+        match self.safety {
+            _ if (number as usize) < known => {}
+            None => self.goals.push(self.cache.goals(words).of(down.properties)),
+            Some(Safety { open, sees_crashes }) if self.needs_whole_states() => {
+                let down = if sees_crashes { &down.actors[..] } else { &[] };
+                let (_, shown) = self.cache.judge(words, down, open);
+                self.shown.extend((shown != 0).then_some((number, shown)));
+            }
+            Some(_) => {}
+        }
+        number
+    }
+
+    /// A tuple with the actors of this index in `downs` down. It keeps only what a property can read.
+    pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
+        let mut words = Tuple::from_slice(tuple);
+        words[DOWN] = down as Id;
+        if self.safety.is_none() {
+            words[HISTORY] = self.cache.model.initial().0[HISTORY];
+        }
+        for (actor, local) in words[LOCALS..].iter_mut().enumerate() {
+            if !self.downs[down].actors.contains(&actor) {
+                self.learn_inputs(actor, *local);
+            } else if self.safety.is_none() {
+                *local = NONE;
+            } else if !self.needs_whole_states() {
+                *local = *self
+                    .representatives
+                    .entry((actor, self.cache.class(*local)))
+                    .or_insert(*local);
+            }
+        }
+        self.intern(&words)
+    }
+
+    /// The canonical image of a configuration, and the permutations that lead to it.
+    pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
+        let (words, mut least) = (self.all.get(of), self.cache.group.all().collect());
+        let own = &self.downs[words[DOWN] as usize].actors;
+        self.cache.keep_least(words, own, &mut least);
+        let (image, group) = (self.cache.tuple_image(words, least[0]), &self.cache.group);
+        let is_image = |it: &Down| {
+            it.actors.len() == own.len()
+                && own
+                    .iter()
+                    .all(|actor| it.actors.contains(&group.actor(*actor, least[0])))
+        };
+        let down = self.downs.iter().position(is_image);
+        (
+            self.of(down.expect("the sets are closed under the group"), &image),
+            least[..].into(),
+        )
+    }
+
+    /// `None` if the model takes no step.
+    #[inline]
+    pub fn step(&mut self, words: &[Id], (actor, input): Event) -> Option<Step> {
+        let key = (words[HISTORY], words[LOCALS + actor], input);
+        self.steps.get(&key).copied().unwrap_or_else(|| {
+            let step = self.learn_step(actor, key);
+            *self.steps.entry(key).or_insert(step)
+        })
+    }
+
+    #[cold]
+    fn learn_step(
+        &mut self,
+        actor: usize,
+        (history, local, input): (Id, Id, Input),
+    ) -> Option<Step> {
+        if matches!(input, Input::Timeout(_)) {
+            self.cache.note(Mark::TakenLater, (actor, input));
+        }
+        let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
+        // No message is in flight during a timeout.
+        if let Some(spent) = self
+            .spent
+            .as_mut()
+            .filter(|_| !matches!(input, Input::Timeout(_)))
+        {
+            spent.note_step(local, (actor, input), outcome.local);
+        }
+        let mut sent = outcome.sent.clone();
+        sent.retain(|it| self.add_route(*it).receiver < actors);
+        self.learn_inputs(actor, outcome.local);
+        Some(Step {
+            local: outcome.local,
+            history: match self.safety {
+                Some(_) => self
+                    .cache
+                    .history_after(history, (local, input), &outcome.sent),
+                None => history,
+            },
+            sent: self.lists.intern(&sent),
+            set: self.lists.intern(&outcome.set),
+            violated: outcome.violated,
+        })
+    }
+
+    /// Removes the messages that are spent after an actor's step. `old` has the positions of those
+    /// that were in flight before it.
+    #[inline]
+    pub fn forget_spent(&mut self, words: &mut Vec<Id>, old: std::ops::Range<usize>, actor: usize) {
+        let Some(spent) = &mut self.spent else { return };
+        for at in (old.start..words.len()).rev() {
+            let receiver = self.routes[words[at] as usize].receiver as usize;
+            if (receiver == actor || at >= old.end)
+                && spent.contains(&self.cache, words[LOCALS + receiver], words[at])
+            {
+                words.remove(at);
+            }
+        }
+    }
+
+    /// Changes the configuration with which `words` begin, and appends the envelopes to running actors.
+    #[inline]
+    pub fn apply(&self, words: &mut Vec<Id>, actor: usize, step: Step) {
+        (words[HISTORY], words[LOCALS + actor]) = (step.history, step.local);
+        let (down, sent) = (self.down(words), self.lists.get(step.sent).iter());
+        words.extend(sent.filter(|it| {
+            down.iter()
+                .all(|actor| *actor as u32 != self.route(**it).receiver)
+        }));
+    }
+}

@@ -1,0 +1,314 @@
+//! The second phase: the runs after stabilisation.
+//!
+//! Up to four searches run on their own threads: for liveness and for safety, each without and with
+//! actors down. `timed` or `turns` decides when their timers fire.
+
+use std::cmp::Reverse;
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
+
+use itertools::Itertools;
+
+use super::ids::Cache;
+use super::ids::table::Id;
+use super::plan::{Plan, mask};
+use super::verdicts::findings::{Finding, Method, Origin, Stabilised};
+use crate::search::distinct::lock;
+use crate::search::monitor::Monitor;
+use crate::search::subsumption::{Number, map_chunks};
+use crate::search::synchronous::{Mask, Stop, each};
+
+mod configurations;
+mod timed;
+mod turns;
+
+use configurations::{CHECK_EVERY, Configurations, Safety};
+use timed::{Start, Timed};
+use turns::Turns;
+
+/// A shorter check is not worth further threads.
+const THREADS_AFTER: Duration = Duration::from_millis(50);
+
+/// The parts of a search that `timed` and `turns` do not own.
+pub struct Context<'a> {
+    configurations: &'a mut Configurations,
+    monitor: &'a Monitor<'a>,
+    /// Set once the result is no longer needed.
+    is_abandoned: Option<&'a AtomicBool>,
+}
+
+impl Context<'_> {
+    /// Reports progress, and checks the limits. It is called once in [`CHECK_EVERY`] states.
+    fn must_stop(&self) -> bool {
+        self.monitor.count(CHECK_EVERY as usize);
+        self.is_abandoned.is_some_and(|it| it.load(Relaxed))
+            || self.configurations.cache.model.is_refused()
+            || self.monitor.limit(0, 0).is_some()
+    }
+
+    /// A run with more steps and no repeated state suggests that the space is infinite.
+    fn depth_max(&self) -> usize {
+        self.monitor.settings.scaled_by_memory(20_000)
+    }
+}
+
+enum Timers {
+    Timed(Box<Timed>),
+    InTurns(Box<Turns>),
+}
+
+struct Search {
+    configurations: Configurations,
+    /// The indexes of its sets of actors that stay down.
+    downs: Range<usize>,
+    timers: Timers,
+}
+
+impl Search {
+    fn decides(&self, method: Method) -> bool {
+        self.configurations.safety.is_some() == matches!(method, Method::States | Method::Steps)
+    }
+
+    fn visit(&mut self, monitor: &Monitor<'_>, is_abandoned: Option<&AtomicBool>, start: &Start) {
+        let mut context = Context {
+            configurations: &mut self.configurations,
+            monitor,
+            is_abandoned,
+        };
+        match &mut self.timers {
+            Timers::Timed(timed) => timed.visit(&mut context, start),
+            Timers::InTurns(turns) => turns.visit(context, start.configuration, start.origin),
+        }
+    }
+
+    /// The start of the run that violates the property with this index, if one was found.
+    fn witness(&self, (index, method): (usize, Method)) -> Option<Origin> {
+        match &self.timers {
+            _ if !self.decides(method) => None,
+            Timers::Timed(timed) => timed.witness((index, method)).map(|it| it.2.origin),
+            Timers::InTurns(turns) => turns.witness_origin(method),
+        }
+    }
+
+    fn witnessed(&self, plan: &Plan) -> Mask {
+        mask(
+            plan.methods
+                .iter()
+                .copied()
+                .enumerate()
+                .positions(|it| self.witness(it).is_some()),
+        )
+    }
+
+    fn worst(&self, method: Method) -> Option<i64> {
+        match (&self.timers, method) {
+            (Timers::Timed(timed), Method::Liveness(own)) => timed.worst(own),
+            (Timers::InTurns(turns), Method::Liveness(own)) => {
+                (turns.search.found.properties[own].wait).map(|it| it.timeouts.into())
+            }
+            _ => None,
+        }
+    }
+}
+
+/// The searches for liveness come first.
+pub struct Searches(Vec<Search>);
+
+impl Searches {
+    pub fn new(cache: &Cache, plan: &Plan) -> Self {
+        let safety = Safety {
+            open: plan.throughout,
+            sees_crashes: plan.is_declared,
+        };
+        let mut searches = Vec::new();
+        for (all, safety) in [(&plan.downs, None), (&plan.safety_downs, Some(safety))] {
+            for downs in [0..1, 1..all.len()]
+                .into_iter()
+                .filter(|it| all[0].properties != 0 && !it.is_empty())
+            {
+                let goals = each(all[0].properties).map(|at| match safety {
+                    None => plan.goals[at].clone(),
+                    Some(_) => plan.goals[at].never_due(),
+                });
+                let mut configurations = Configurations::new(cache, all.clone(), safety);
+                configurations.spent = plan.forgets_in_exchanges.then(Default::default);
+                searches.push(Search {
+                    configurations,
+                    downs,
+                    timers: match plan.goals.is_empty() {
+                        false => Timers::Timed(Box::new(Timed::new(goals.collect()))),
+                        true => Timers::InTurns(Box::new(Turns::new(
+                            plan.properties.liveness.len(),
+                            plan.leads_to,
+                        ))),
+                    },
+                });
+            }
+        }
+        Self(searches)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Judges the runs that stabilise in these tuples with an empty network.
+    pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
+        // A livelock can give the searches for safety endless work.
+        let has_livelock = AtomicBool::new(false);
+        let visit = |search: &mut Search| {
+            let is_abandoned = search.configurations.safety.and(Some(&has_livelock));
+            search.configurations.cache.model.update();
+            let starts = tuples.iter().cartesian_product(search.downs.clone());
+            for ((number, tuple), down) in
+                starts.take_while(|_| is_abandoned.is_none_or(|it| !it.load(Relaxed)))
+            {
+                let start = Start {
+                    origin: (*number, down),
+                    configuration: search.configurations.of(down, tuple),
+                    network: Vec::new(),
+                    properties: search.configurations.downs[down].properties,
+                    open: 0,
+                };
+                search.visit(monitor, is_abandoned, &start);
+            }
+            has_livelock.fetch_or(
+                is_abandoned.is_none() && search.witnessed(plan) & plan.ending != 0,
+                Relaxed,
+            );
+        };
+        let threads = if monitor.elapsed() < THREADS_AFTER {
+            1
+        } else {
+            monitor.settings.options.threads
+        };
+        let searches = Vec::from_iter(self.0.iter_mut().map(Mutex::new));
+        map_chunks(&mut vec![(); threads.max(1)], (&searches, 1), |(), own| {
+            visit(&mut lock(&own[0]))
+        });
+        // How far the abandoned searches have got depends on the timing of threads.
+        for search in self
+            .0
+            .iter_mut()
+            .filter(|it| has_livelock.load(Relaxed) && it.decides(Method::States))
+        {
+            if let Timers::Timed(timed) = &mut search.timers {
+                timed.forget(|origin| tuples.iter().any(|it| it.0 == origin.0));
+            }
+        }
+    }
+
+    /// Judges the runs from a stable state with these actors down. `properties` and `open` are as in
+    /// [`Start`].
+    pub fn visit_state(
+        &mut self,
+        monitor: &Monitor<'_>,
+        (origin, down): (Origin, &[usize]),
+        (tuple, network): (Vec<Id>, Vec<Id>),
+        [properties, open]: [Mask; 2],
+    ) {
+        for search in &mut self.0 {
+            let all = &mut search.configurations;
+            if let Some(down) = search
+                .downs
+                .clone()
+                .find(|it| all.downs[*it].actors == down)
+            {
+                all.cache.model.update();
+                let (configuration, network) = (all.of(down, &tuple), network.clone());
+                search.visit(
+                    monitor,
+                    None,
+                    &Start {
+                        origin,
+                        configuration,
+                        network,
+                        properties,
+                        open,
+                    },
+                );
+            }
+        }
+    }
+
+    /// The properties that a run violates.
+    pub fn witnessed(&self, plan: &Plan) -> Mask {
+        self.0.iter().fold(0, |all, it| all | it.witnessed(plan))
+    }
+
+    pub fn check_spent(&mut self) -> Result<(), super::Declined> {
+        for Configurations { spent, cache, .. } in
+            self.0.iter_mut().map(|it| &mut it.configurations)
+        {
+            spent.iter_mut().try_for_each(|it| it.check(cache))?;
+        }
+        Ok(())
+    }
+
+    /// See [`Configurations::dropped`].
+    pub fn dropped(&self) -> Mask {
+        self.0
+            .iter()
+            .fold(0, |all, it| all | it.configurations.dropped)
+    }
+
+    pub fn has_reached_limit(&self) -> bool {
+        self.0.iter().any(|it| match &it.timers {
+            Timers::Timed(timed) => {
+                timed.has_reached_limit() && !it.configurations.cache.model.is_refused()
+            }
+            Timers::InTurns(turns) => matches!(turns.stopped, Some((Stop::Limit, ..))),
+        })
+    }
+
+    /// The finding for the property with this index. `is_complete` says that all starts were visited.
+    pub fn finding(
+        &mut self,
+        monitor: &Monitor<'_>,
+        property @ (_, method): (usize, Method),
+        is_complete: bool,
+    ) -> Finding<(Origin, Stabilised)> {
+        let own = self
+            .0
+            .iter_mut()
+            .filter(|it| it.decides(method))
+            .sorted_by_key(|it| {
+                let origin = it.witness(property);
+                (
+                    origin.is_none(),
+                    origin,
+                    Reverse(it.worst(method).filter(|_| is_complete)),
+                )
+            });
+        let mut first = None;
+        for Search {
+            configurations,
+            timers,
+            ..
+        } in own
+        {
+            let mut context = Context {
+                configurations,
+                monitor,
+                is_abandoned: None,
+            };
+            let found = match timers {
+                // Only the first search has the worst case.
+                Timers::Timed(timed) => {
+                    timed.finding(&mut context, property, is_complete && first.is_none())
+                }
+                Timers::InTurns(turns) => turns.finding(context, method),
+            };
+            if !matches!(found, Finding::Absent(_)) {
+                return found;
+            }
+            first.get_or_insert(found);
+        }
+        match is_complete {
+            true => first.unwrap_or(Finding::Absent(None)),
+            false => Finding::Unknown,
+        }
+    }
+}

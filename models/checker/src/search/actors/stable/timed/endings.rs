@@ -1,0 +1,98 @@
+//! The ways in which the search of a property ends early, each with its run.
+
+use super::exchanges::Unfinished;
+use super::graph::{Edge, Walker};
+use super::schedule::{self, Segment};
+use crate::search::actors::verdicts::findings::TimedEvent;
+use crate::search::synchronous::{Mask, Node};
+
+/// A run that never repeats a state is shown with so many exchanges, and one of them with so many steps.
+const SHOWN_SEGMENTS: usize = 12;
+const SHOWN_STEPS: usize = 40;
+
+/// The *novelty* of a run measures the configurations that it is the first to reach. At first, each
+/// counts 1, up to this many. Safety has the lower number, because histories may grow with each.
+const COUNTED_MAX: [usize; 2] = [2_000, 200];
+/// Each further one counts its size in bytes, and this overhead.
+const OVERHEAD: usize = 256;
+/// With the default memory limit, the search gives up at this novelty.
+const NOVELTY_MAX: usize = 8 << 20;
+
+/// The steps after stabilisation, and the number of those before a cycle.
+pub type Steps = (Vec<TimedEvent>, Option<usize>);
+
+/// Why the search of a property has ended.
+#[derive(Clone)]
+pub enum Ending {
+    /// A run misses the goal forever, or misses its deadline. `None` if its times were not found.
+    Violated(Option<Steps>),
+    /// A run keeps reaching new states.
+    Grows(Steps),
+    /// The deliveries of a run never end.
+    Cascade(Steps),
+    /// A run violates these properties of states or steps.
+    Unsafe(Steps, Mask),
+    /// One of the above, in a graph that has no runs to show.
+    Unshown,
+    /// The run that was to be shown has too many timeouts.
+    TooLong,
+    Limit,
+}
+
+impl Walker<'_, '_> {
+    /// [`Self::segments_to`], unless this graph has no runs.
+    pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
+        match self.graph.omits_timers {
+            true => Err(Ending::Unshown),
+            false => Ok(self.segments_to(node, count)),
+        }
+    }
+
+    /// Appends the edges of a node.
+    pub fn expand(&mut self, node: Node, edges: &mut Vec<Edge>) -> Result<(), Ending> {
+        if self.must_stop() {
+            return Err(Ending::Limit);
+        }
+        let (mut moves, cycle, shown, fired) = match self.edges(node, edges) {
+            Ok(()) => return Ok(()),
+            Err((Unfinished::Limit, _)) => return Err(Ending::Limit),
+            Err((Unfinished::Endless(moves, cycle), fired)) => (moves, cycle, 0, fired),
+            Err((Unfinished::Unsafe(moves, shown), fired)) => (moves, None, shown, fired),
+        };
+        let mut segments = self.run_to(node, usize::MAX)?;
+        let before: usize = segments.iter().map(|it| it.moves.len()).sum();
+        if cycle.is_none() && shown == 0 {
+            moves.truncate(SHOWN_STEPS);
+        }
+        segments.push(Segment {
+            fired,
+            set: Vec::new(),
+            restarts: false,
+            moves,
+        });
+        let steps = (schedule::finite(&segments), cycle.map(|it| before + it));
+        Err(match cycle {
+            Some(_) => Ending::Cascade(steps),
+            None if shown != 0 => Ending::Unsafe(steps, shown),
+            None => Ending::Grows(steps),
+        })
+    }
+
+    /// Adds the configuration of a node to the novelty of its run. Zones are finite, so only new
+    /// configurations can make a run endless.
+    pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
+        let all = &*self.context.configurations;
+        if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {
+            return Err(Ending::Grows((
+                schedule::finite(&self.run_to(node, SHOWN_SEGMENTS)?),
+                None,
+            )));
+        }
+        Ok(match self.graph.parts(node) {
+            Ok((own, ..)) if novelty > COUNTED_MAX[usize::from(all.safety.is_some())] => {
+                novelty + OVERHEAD + all.cache.model.size(all.words(own))
+            }
+            _ => novelty + 1,
+        })
+    }
+}

@@ -1,0 +1,543 @@
+//! *Exchanges*: the deliveries and random choices between two timeouts. They take no time, so each is
+//! computed once, without clocks.
+//!
+//! # The reduction
+//!
+//! Steps of different actors commute. Suppose that an actor takes a step, and that no run from there
+//! sends it a message which it could have taken instead. Then no run without its steps does so either, so
+//! every run can begin with one of its current steps: they are a *persistent set* (Godefroid, 1996). On
+//! an ordered link, a new message waits behind the current one, so an actor that hears from only one
+//! sender takes its messages at once.
+//!
+//! The skipped orders have no further ends, but they have further states on the way. The reduction
+//! therefore waits until the goal has been false in this exchange, and never applies to a *leads to*
+//! or to invariants.
+
+use foldhash::{HashMap, HashSet};
+use itertools::Itertools;
+
+use super::super::Context;
+use super::super::configurations::{
+    CHECK_EVERY, Configuration, Configurations, IN_FLIGHT_MAX, Words,
+};
+use super::memo::Memo;
+use super::watch::{Status, Watch};
+use crate::search::FingerprintBits::Bits128;
+use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::network::{LOCALS, NONE};
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Event, Input};
+use crate::search::actors::verdicts::findings::TimedEvent;
+use crate::search::fingerprint::{Fingerprint, fingerprint};
+use crate::search::synchronous::{Mask, each};
+
+/// The number of a state that is kept: a start, or an *end* of an exchange, which is quiescent.
+pub type State = u32;
+
+/// The positions in a state, after the words of its configuration. The envelopes follow, sorted by
+/// link if links are ordered, and else by rank.
+const WATCH: usize = 0;
+const SET: usize = 1;
+const NETWORK: usize = 2;
+
+/// The search looks for a cycle at this depth, and whenever the depth has doubled.
+const CYCLE_DEPTH_MIN: usize = 128;
+
+/// The timeout of a client, among the timers that an exchange has set.
+pub const CLIENT: Id = NONE;
+
+/// Why the ends of an exchange are unknown.
+pub enum Unfinished {
+    /// The time or the memory is used up, the user has interrupted, or a duration is unusable.
+    Limit,
+    /// These steps have a cycle after so many of them, or else keep reaching new states.
+    Endless(Vec<TimedEvent>, Option<usize>),
+    /// These steps violate these properties of states or steps.
+    Unsafe(Vec<TimedEvent>, Mask),
+}
+
+impl Unfinished {
+    /// The same, with earlier steps.
+    pub fn after(self, earlier: impl FnOnce() -> Vec<TimedEvent>) -> Self {
+        match self {
+            Self::Limit => self,
+            Self::Unsafe(later, shown) => Self::Unsafe([earlier(), later].concat(), shown),
+            Self::Endless(later, cycle) => {
+                let earlier = earlier();
+                let cycle = cycle.map(|it| it + earlier.len());
+                Self::Endless([earlier, later].concat(), cycle)
+            }
+        }
+    }
+}
+
+/// A set of links. Links may share a bit, which only prevents reductions.
+type Links = u64;
+
+fn link(actors: usize, sender: usize, receiver: usize) -> Links {
+    1 << ((sender * actors + receiver) % Links::BITS as usize)
+}
+
+/// The result of the runs from a state within an exchange.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+struct Summary {
+    /// The links on which any of them sends, if the reduction needs that.
+    links: Links,
+    /// The number of their list of ends, or `NONE` if none is known yet.
+    ends: u32,
+}
+
+/// A state whose successors are being searched.
+struct Frame {
+    state: Fingerprint,
+    result: Summary,
+    /// The number of the summary of its last successor.
+    last: u32,
+    /// The positions of its words and of its events, which are last in their stacks.
+    words: usize,
+    events: usize,
+    /// The position of the current event.
+    taken: usize,
+}
+
+#[derive(Default)]
+pub struct Exchanges {
+    /// Each has the number of its configuration instead of the words.
+    kept: Lists,
+    /// Sorted lists of ends.
+    pub ends: Lists,
+    /// By state: the number of its summary.
+    memo: Memo,
+    summaries: Vec<Summary>,
+    numbers: HashMap<Summary, u32>,
+    visits: u32,
+    frames: Vec<Frame>,
+    words: Vec<Id>,
+    /// The events of each actor are adjacent.
+    events: Vec<Event>,
+    /// Whether a known run is being rebuilt, which no limit may stop.
+    pub is_replaying: bool,
+    /// The properties whose goal was due in any state.
+    pub due: Mask,
+}
+
+fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
+    all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
+}
+
+/// Appends the events that a state enables. The actors that are likely to allow the reduction come first.
+#[inline]
+fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
+    let (first, network) = (events.len(), &words[all.width + NETWORK..]);
+    if all.may_choose {
+        events.extend(
+            all.inputs(words)
+                .filter(|it| matches!(it.1, Input::Choose(_))),
+        );
+    }
+    let link_of = |it: &Id| {
+        (
+            all.route(*it).sender as usize,
+            all.route(*it).receiver as usize,
+        )
+    };
+    let is_ordered = Watch::of(words[all.width + WATCH]).is_ordered;
+    let mut previous = None;
+    for envelope in network {
+        let (from, to) = link_of(envelope);
+        let queue = if is_ordered {
+            (from, to)
+        } else {
+            (*envelope as usize, 0)
+        };
+        if previous.replace(queue) != Some(queue) {
+            events.push((to, Input::Deliver(*envelope)));
+        }
+    }
+    if events.len() > first + 1 && may_reduce(all, words) {
+        // Each actor has a counter of 4 bits. An overflow only changes the order.
+        let shift = |actor: usize| actor % 16 * 4;
+        let sender = |it: &Event| {
+            if let Input::Deliver(id) = it.1 {
+                link_of(&id).0
+            } else {
+                it.0
+            }
+        };
+        let (mut sent, mut received) = (0_u64, 0_u64);
+        for event in &events[first..] {
+            sent = sent.wrapping_add(1 << shift(sender(event)));
+            received = received.wrapping_add(1 << shift(event.0));
+        }
+        // The receivers of a broadcast rarely hear from anybody else.
+        let is_exact = events.len() < first + 16;
+        events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
+            1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
+            own => (16 + own, it.0),
+        });
+    }
+}
+
+impl Exchanges {
+    /// The configuration of a state, and what its property has seen.
+    pub fn standing(&self, state: State) -> (Configuration, Status) {
+        let words = self.kept.get(state);
+        (words[0], Watch::of(words[1 + WATCH]).status)
+    }
+
+    /// The number of the list of the timers that were set on the way to a state.
+    pub fn set(&self, state: State) -> u32 {
+        self.kept.get(state)[1 + SET]
+    }
+
+    pub fn words(&self, all: &Configurations, state: State) -> Vec<Id> {
+        let words = self.kept.get(state);
+        [all.words(words[0]), &words[1..]].concat()
+    }
+
+    pub fn keep(&mut self, all: &mut Configurations, words: &[Id]) -> State {
+        let mut short = Words::from_slice(&words[all.width - 1..]);
+        short[0] = all.intern(words);
+        self.kept.intern(&short)
+    }
+
+    /// Shows a configuration to a property.
+    pub fn watched(
+        &mut self,
+        all: &Configurations,
+        configuration: Configuration,
+        before: Watch,
+    ) -> Watch {
+        let watch = before.after(all.goals(configuration));
+        if before.status != Status::Left && !matches!(watch.status, Status::Inside | Status::Idle) {
+            self.due |= 1 << watch.property;
+        }
+        watch
+    }
+
+    /// The words of the first state of an exchange.
+    pub fn begin(
+        &mut self,
+        all: &mut Configurations,
+        (configuration, watch): (Configuration, Watch),
+        set: &[Id],
+        network: &[Id],
+    ) -> Vec<Id> {
+        let own = [
+            self.watched(all, configuration, watch).word(),
+            all.lists.intern(set),
+        ];
+        let mut words = [all.words(configuration), &own, network].concat();
+        Self::sort(all, &mut words);
+        words
+    }
+
+    #[inline]
+    fn sort(all: &Configurations, words: &mut [Id]) {
+        let (own, network) = words[all.width..].split_at_mut(NETWORK);
+        match Watch::of(own[WATCH]).is_ordered {
+            true => network.sort_by_key(|it| (all.route(*it).sender, all.route(*it).receiver)),
+            false => network.sort_unstable_by_key(|it| all.route(*it).rank),
+        }
+    }
+
+    /// Applies an event to a state. Returns the links on which it sends, and the open step
+    /// properties that it violates. A client's envelope is not in flight.
+    #[inline]
+    fn step(
+        &mut self,
+        all: &mut Configurations,
+        words: &mut Vec<Id>,
+        event: Event,
+    ) -> (Links, Mask) {
+        let (width, mut links) = (all.width, 0);
+        if let Some(at) = words[width + NETWORK..]
+            .iter()
+            .position(|it| event.1 == Input::Deliver(*it))
+        {
+            words.remove(width + NETWORK + at);
+        }
+        let (Some(step), before) = (all.step(words, event), words.len()) else {
+            return (0, 0);
+        };
+        all.apply(words, event.0, step);
+        for sent in words[before..].iter().filter(|_| all.safety.is_none()) {
+            links |= link(width - LOCALS, event.0, all.route(*sent).receiver as usize);
+        }
+        let has_sent = words.len() > before;
+        all.forget_spent(words, width + NETWORK..before, event.0);
+        if has_sent {
+            Self::sort(all, words);
+        }
+        let (known, set) = (all.lists.get(words[width + SET]), all.lists.get(step.set));
+        if !set.iter().all(|it| known.contains(it)) {
+            let set: Words = known.iter().merge(set).dedup().copied().collect();
+            words[width + SET] = all.lists.intern(&set);
+        }
+        let watch = Watch::of(words[width + WATCH]);
+        if watch.status != Status::Left {
+            let configuration = all.intern(words);
+            words[width + WATCH] = self.watched(all, configuration, watch).word();
+        }
+        (links, step.violated & all.open())
+    }
+
+    /// The steps from the root to the current successor.
+    fn path(&self) -> Vec<TimedEvent> {
+        self.frames
+            .iter()
+            .map(|it| (None, self.events[it.taken]))
+            .collect()
+    }
+
+    /// Returns the result of a state, or else begins its search.
+    #[inline]
+    fn enter(
+        &mut self,
+        context: &mut Context<'_>,
+        words: &[Id],
+    ) -> Result<Option<u32>, Unfinished> {
+        let (state, depth) = (fingerprint(&words, Bits128), self.frames.len());
+        if let known @ Some(_) = self.memo.get(state) {
+            return Ok(known);
+        }
+        if depth >= CYCLE_DEPTH_MIN && depth.is_power_of_two() {
+            let (mut depths, mut frames) = (HashMap::default(), self.frames.iter().enumerate());
+            if let Some((begins, ends)) =
+                frames.find_map(|(at, it)| Some((depths.insert(it.state, at)?, at)))
+            {
+                return Err(Unfinished::Endless(
+                    self.path()[..ends].to_vec(),
+                    Some(begins),
+                ));
+            }
+        }
+        let before = &self.words[self.frames.last().map_or(0, |it| it.words)..];
+        if let shown @ 1.. = context.configurations.shown(before, words) {
+            return Err(Unfinished::Unsafe(self.path(), shown));
+        }
+        if words.len() > context.configurations.width + IN_FLIGHT_MAX
+            || depth > IN_FLIGHT_MAX && depth > context.depth_max()
+        {
+            return Err(Unfinished::Endless(self.path(), None));
+        }
+        self.visits = self.visits.wrapping_add(1);
+        if self.visits.is_multiple_of(CHECK_EVERY)
+            && !self.is_replaying
+            && (self.kept.is_full() || self.ends.is_full() || context.must_stop())
+        {
+            return Err(Unfinished::Limit);
+        }
+        let (result, events) = (
+            Summary {
+                links: 0,
+                ends: NONE,
+            },
+            self.events.len(),
+        );
+        self.frames.push(Frame {
+            state,
+            result,
+            last: NONE,
+            words: self.words.len(),
+            events,
+            taken: events,
+        });
+        self.words.extend_from_slice(words);
+        list_events(context.configurations, words, &mut self.events);
+        Ok(None)
+    }
+
+    #[inline]
+    fn leave(&mut self, all: &mut Configurations) -> u32 {
+        let mut frame = self.frames.pop().expect("a state is active");
+        if frame.result.ends == NONE {
+            let end = self.keep(all, &Words::from_slice(&self.words[frame.words..]));
+            frame.result.ends = self.ends.intern(&[end]);
+        }
+        if self.summaries.get(frame.last as usize) != Some(&frame.result) {
+            frame.last = *self.numbers.entry(frame.result).or_insert_with(|| {
+                self.summaries.push(frame.result);
+                self.summaries.len() as u32 - 1
+            });
+        }
+        self.words.truncate(frame.words);
+        self.events.truncate(frame.events);
+        self.memo.insert(frame.state, frame.last);
+        frame.last
+    }
+
+    /// Adds the result of the current successor to its frame, and applies the reduction.
+    #[inline]
+    fn merge(&mut self, all: &Configurations, number: u32) {
+        let frame = self.frames.last_mut().expect("a state is active");
+        let next = self.summaries[number as usize];
+        frame.last = number;
+        let (own, words) = (&mut frame.result, &self.words[frame.words..]);
+        own.links |= next.links;
+        own.ends = match own.ends {
+            known if known == NONE || known == next.ends => next.ends,
+            known => {
+                let both = self.ends.get(known).iter().merge(self.ends.get(next.ends));
+                self.ends.intern(&Words::from_iter(both.dedup().copied()))
+            }
+        };
+        let (actor, actors) = (self.events[frame.taken].0, all.width - LOCALS);
+        let is_first = frame.taken == frame.events || self.events[frame.taken - 1].0 != actor;
+        frame.taken += 1;
+        let is_queued = |sender: usize| {
+            let mut routes = words[all.width + NETWORK..].iter().map(|it| all.route(*it));
+            Watch::of(words[all.width + WATCH]).is_ordered
+                && routes.any(|it| (it.sender as usize, it.receiver as usize) == (sender, actor))
+        };
+        let could_overtake =
+            |it: usize| it != actor && next.links & link(actors, it, actor) != 0 && !is_queued(it);
+        if is_first && may_reduce(all, words) && !(0..actors).any(could_overtake) {
+            let own = self.events[frame.taken..]
+                .iter()
+                .take_while(|it| it.0 == actor);
+            self.events.truncate(frame.taken + own.count());
+        }
+    }
+
+    fn search(&mut self, context: &mut Context<'_>, mut words: Vec<Id>) -> Result<u32, Unfinished> {
+        let mut result = self.enter(context, &words)?;
+        while let Some(last) = self.frames.len().checked_sub(1) {
+            result.inspect(|it| self.merge(context.configurations, *it));
+            let Some(&event) = self.events.get(self.frames[last].taken) else {
+                result = Some(self.leave(context.configurations));
+                continue;
+            };
+            self.words[self.frames[last].words..].clone_into(&mut words);
+            match self.step(context.configurations, &mut words, event) {
+                (links, 0) => self.frames[last].result.links |= links,
+                (_, violated) => return Err(Unfinished::Unsafe(self.path(), violated)),
+            }
+            result = self.enter(context, &words)?;
+        }
+        Ok(self.summaries[result.expect("the root is finished") as usize].ends)
+    }
+
+    /// The list of the ends of all runs from a state.
+    fn ends_of(&mut self, context: &mut Context<'_>, words: Vec<Id>) -> Result<u32, Unfinished> {
+        self.memo.recent = 0;
+        self.search(context, words).inspect_err(|_| {
+            self.frames.clear();
+            self.words.clear();
+            self.events.clear();
+        })
+    }
+
+    /// The list of the ends after these causes. They come in any order, and each has its own exchange.
+    pub fn ends_after(
+        &mut self,
+        context: &mut Context<'_>,
+        mut from: Vec<Id>,
+        causes: &[Event],
+    ) -> Result<u32, Unfinished> {
+        match *causes {
+            [] => self.ends_of(context, from),
+            [cause] => match self.step(context.configurations, &mut from, cause) {
+                (_, 0) => {
+                    (self.ends_of(context, from)).map_err(|it| it.after(|| vec![(Some(0), cause)]))
+                }
+                (_, shown) => Err(Unfinished::Unsafe(vec![(Some(0), cause)], shown)),
+            },
+            _ => {
+                let all = Mask::MAX >> (Mask::BITS as usize - causes.len());
+                let (first, mut seen) =
+                    (self.keep(context.configurations, &from), HashSet::default());
+                self.orders(context, causes, (first, all, all), &mut seen)?;
+                let ends = seen.iter().filter(|it| it.2 == 0).map(|it| it.0);
+                Ok(self.ends.intern(&Words::from_iter(ends.sorted().dedup())))
+            }
+        }
+    }
+
+    /// Visits the orders of the `unused` causes from an end. A cause that has no effect now may also
+    /// come now, so only those that have had an effect all along are still `needed`.
+    fn orders(
+        &mut self,
+        context: &mut Context<'_>,
+        causes: &[Event],
+        (state, unused, needed): (State, Mask, Mask),
+        seen: &mut HashSet<(State, Mask, Mask)>,
+    ) -> Result<(), Unfinished> {
+        let from = self.words(context.configurations, state);
+        let has_effect = |it: &usize| context.configurations.step(&from, causes[*it]).is_some();
+        let effective: Mask = each(unused).filter(has_effect).map(|it| 1 << it).sum();
+        if !seen.insert((state, unused, needed & effective)) {
+            return Ok(());
+        }
+        for at in each(effective) {
+            let (cause, others) = (&causes[at..=at], !(1 << at));
+            let ends = self.ends_after(context, from.clone(), cause)?;
+            for end in Words::from_slice(self.ends.get(ends)) {
+                let later = self.orders(
+                    context,
+                    causes,
+                    (end, unused & others, needed & effective & others),
+                    seen,
+                );
+                later.map_err(|it| it.after(|| self.way(context, &from, cause, end)))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn leads_to(
+        &mut self,
+        context: &mut Context<'_>,
+        from: &[Id],
+        causes: &[Event],
+        end: State,
+    ) -> bool {
+        let ends = self.ends_after(context, from.to_vec(), causes);
+        ends.is_ok_and(|it| self.ends.get(it).contains(&end))
+    }
+
+    /// The steps to one of the ends of [`Self::ends_after`]. Each cause has a delay of 0.
+    pub fn way(
+        &mut self,
+        context: &mut Context<'_>,
+        from: &[Id],
+        causes: &[Event],
+        end: State,
+    ) -> Vec<TimedEvent> {
+        const KNOWN: &str = "the search has reached this end";
+        let was_replaying = std::mem::replace(&mut self.is_replaying, true);
+        let firsts = (0..causes.len().max(1)).find_map(|at| {
+            let mut rest = causes.to_vec();
+            let cause = (at < rest.len()).then(|| rest.remove(at));
+            let own = self
+                .ends_after(context, from.to_vec(), cause.as_slice())
+                .ok()?;
+            let between = Words::from_slice(self.ends.get(own))
+                .into_iter()
+                .find(|it| {
+                    let words = self.words(context.configurations, *it);
+                    self.leads_to(context, &words, &rest, end)
+                });
+            Some((cause, between?, rest))
+        });
+        let (mut next, between, rest) = firsts.expect(KNOWN);
+        let (mut words, mut way) = (from.to_vec(), Vec::from_iter(next.map(|it| (Some(0), it))));
+        loop {
+            next.map(|event| self.step(context.configurations, &mut words, event));
+            let mut events = Vec::new();
+            list_events(context.configurations, &words, &mut events);
+            if events.is_empty() {
+                break;
+            }
+            next = events
+                .into_iter()
+                .find(|it| self.leads_to(context, &words, &[*it], between));
+            way.push((None, next.expect(KNOWN)));
+        }
+        if !rest.is_empty() {
+            way.extend(self.way(context, &words, &rest, end));
+        }
+        self.is_replaying = was_replaying;
+        way
+    }
+}

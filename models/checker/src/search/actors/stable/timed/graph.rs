@@ -1,0 +1,455 @@
+//! The graph of one property's runs: its nodes are quiescent configurations with zones, and its edges
+//! are timeouts with their exchanges.
+//!
+//! # Free timers
+//!
+//! A timer is *idle* in a configuration if its exchange changes nothing and only sets it again. At
+//! stabilisation it may have any time left. That stays true at each later moment for as long as it is
+//! idle, whatever the other timers do. It is then *free*, and need not be in the zone. Five participants
+//! that poll a coordinator would otherwise have a zone for each of their 120 orders.
+//!
+//! # Symmetry
+//!
+//! A node is replaced by its canonical image, with its zone and the actors that are down. No fairness is
+//! assumed, so the quotient has the same cycles and the same longest paths.
+
+use std::sync::Arc;
+
+use foldhash::HashMap;
+use smallvec::{SmallVec, smallvec};
+
+use super::super::Context;
+use super::super::configurations::{CHECK_EVERY, Configuration, Words};
+use super::exchanges::{CLIENT, Exchanges, State, Unfinished};
+use super::schedule::Segment;
+use super::watch::{Status, Watch};
+use super::zones::{Firing, Shape, Zones};
+use crate::search::actors::ids::group::{IDENTITY, Permutation};
+use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::network::NONE;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Event, Input, Part, at};
+use crate::search::actors::plan::{Goal, Kind};
+use crate::search::actors::verdicts::findings::TimedEvent;
+use crate::search::synchronous::Node;
+use crate::search::synchronous::tarjan::Target;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Edge {
+    pub to: Node,
+    /// The index of the timer that fires, or `NONE` for the exchange at stabilisation.
+    timer: u32,
+    end: State,
+    /// Whether the goal is due at the time of this edge, before or during its exchange.
+    pub is_due: bool,
+    /// Whether the same wait for the goal can go on after it. That of an *eventually always* always
+    /// can.
+    pub continues: bool,
+}
+
+impl Target for Edge {
+    fn to(&self) -> Node {
+        self.to
+    }
+}
+
+/// The parts of a search that all properties share.
+#[derive(Default)]
+pub struct Shared {
+    pub exchanges: Exchanges,
+    pub zones: Zones,
+    /// By configuration, timeout and watch: the list of the ends of the exchange.
+    ends: HashMap<(Configuration, Id, Id), u32>,
+    expansions: u32,
+    canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
+    /// By zone, permutation and the shape of the permuted configuration.
+    images: HashMap<(u32, Permutation, u32), u32>,
+}
+
+/// A node is a configuration, a zone, and whether an obligation is open. The node of a
+/// stabilisation has the first state of its exchange instead.
+pub struct Graph {
+    pub goal: Goal,
+    /// Whether free timers are left out, and nodes are canonical. Its paths are then no runs.
+    pub omits_timers: bool,
+    nodes: Lists,
+    /// By node: the one from which it was first reached, or `NONE`.
+    parents: Vec<Node>,
+    /// By configuration: the number of its shape.
+    shapes: Vec<Option<u32>>,
+}
+
+/// [`Graph`] during a search.
+pub struct Walker<'a, 'b> {
+    pub graph: &'a mut Graph,
+    pub shared: &'a mut Shared,
+    pub context: &'a mut Context<'b>,
+}
+
+impl Graph {
+    pub fn new(goal: Goal, omits_timers: bool) -> Self {
+        Self {
+            goal,
+            omits_timers,
+            nodes: Lists::default(),
+            parents: Vec::new(),
+            shapes: Vec::new(),
+        }
+    }
+
+    pub fn len(&self) -> usize {
+        self.parents.len()
+    }
+
+    fn intern(&mut self, words: &[Id], parent: Node) -> Node {
+        let node = self.nodes.intern(words);
+        if node as usize == self.parents.len() {
+            self.parents.push(parent);
+        }
+        node
+    }
+
+    /// The configuration, the zone and the obligation, unless the node is a stabilisation.
+    pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
+        match *self.nodes.get(node) {
+            [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
+            ref start => Err(start[0]),
+        }
+    }
+
+    fn watch(&self, is_open: bool, is_ordered: bool) -> Watch {
+        Watch {
+            property: self.goal.property,
+            status: match (self.goal.kind, is_open) {
+                (Kind::EventuallyAlways, _) => Status::Inside,
+                (Kind::LeadsTo, false) => Status::Idle,
+                (Kind::LeadsTo, true) => Status::Waiting,
+                (Kind::DeliveriesEnd, _) => Status::Left,
+            },
+            is_ordered,
+        }
+    }
+}
+
+impl<'b> Walker<'_, 'b> {
+    pub fn borrowed(&mut self) -> Walker<'_, 'b> {
+        Walker {
+            graph: self.graph,
+            shared: self.shared,
+            context: self.context,
+        }
+    }
+
+    /// The node in which a configuration stabilises with these envelopes in flight.
+    pub fn start(&mut self, configuration: Configuration, network: &[Id], is_open: bool) -> Node {
+        let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[0]);
+        let exchanges = &mut self.shared.exchanges;
+        for &envelope in network {
+            (self.context.configurations).add_route(envelope);
+        }
+        let words = exchanges.begin(
+            self.context.configurations,
+            (configuration, watch),
+            &[],
+            network,
+        );
+        self.graph
+            .intern(&[exchanges.keep(self.context.configurations, &words)], NONE)
+    }
+
+    /// By how many ticks the latest time of a node's edges exceeds that of the edge to it.
+    pub fn wait(&self, node: Node) -> i64 {
+        (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
+    }
+
+    /// Whether the goal is due while time passes in a node.
+    pub fn is_due(&self, node: Node) -> bool {
+        let (all, goal) = (&self.context.configurations, &self.graph.goal);
+        (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
+            Kind::LeadsTo => is_open,
+            Kind::DeliveriesEnd => false,
+            Kind::EventuallyAlways => all.goals(configuration).pending >> goal.property & 1 == 1,
+        })
+    }
+
+    /// The client's deliveries to running actors.
+    fn requests(&self, configuration: Configuration) -> SmallVec<[Event; 4]> {
+        let all = &*self.context.configurations;
+        let envelopes = self.graph.goal.client.iter().flat_map(|it| &it.1);
+        (envelopes.map(|it| (all.cache.model.link(*it).1, Input::Deliver(*it))))
+            .filter(|it| !all.down(all.words(configuration)).contains(&it.0))
+            .collect()
+    }
+
+    fn shape(&mut self, configuration: Configuration) -> u32 {
+        at(&mut self.graph.shapes, configuration).unwrap_or_else(|| {
+            let client = self.graph.goal.client.as_ref().map(|it| (CLIENT, it.0));
+            let mut timers = self.context.configurations.spans(configuration);
+            timers.extend(client.filter(|_| !self.requests(configuration).is_empty()));
+            *at(&mut self.graph.shapes, configuration)
+                .insert(self.shared.zones.shape(timers.into()))
+        })
+    }
+
+    /// The first state and the causes of the exchange after a timeout. A timer that is not due
+    /// only starts again.
+    fn causes(
+        &mut self,
+        (configuration, is_open): (Configuration, bool),
+        id: Id,
+    ) -> (Vec<Id>, SmallVec<[Event; 4]>) {
+        let (set, causes) = match id {
+            CLIENT => (Some(id), self.requests(configuration)),
+            _ if !self.context.configurations.is_due(configuration, id) => {
+                (Some(id), SmallVec::new())
+            }
+            _ => (None, smallvec![self.timeout(id)]),
+        };
+        let first = (
+            configuration,
+            self.graph.watch(is_open, self.graph.goal.is_ordered[1]),
+        );
+        let words =
+            (self.shared.exchanges).begin(self.context.configurations, first, set.as_slice(), &[]);
+        (words, causes)
+    }
+
+    fn timeout(&self, id: Id) -> Event {
+        (
+            self.context.configurations.cache.model.owner(id),
+            Input::Timeout(id),
+        )
+    }
+
+    fn ends(
+        &mut self,
+        from @ (configuration, is_open): (Configuration, bool),
+        id: Id,
+    ) -> Result<Words, Unfinished> {
+        let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[1]);
+        let watch =
+            self.shared
+                .exchanges
+                .watched(self.context.configurations, configuration, watch);
+        // Each property has its own client.
+        let key = (
+            configuration,
+            id - Id::from(id == CLIENT) * watch.property as Id,
+            watch.word(),
+        );
+        let ends = match self.shared.ends.get(&key) {
+            Some(known) => *known,
+            None => {
+                let (words, causes) = self.causes(from, id);
+                let ends = self
+                    .shared
+                    .exchanges
+                    .ends_after(self.context, words, &causes)?;
+                *self.shared.ends.entry(key).or_insert(ends)
+            }
+        };
+        Ok(Words::from_slice(self.shared.exchanges.ends.get(ends)))
+    }
+
+    /// The timers that were set on the way to an end.
+    fn set(&self, end: State) -> &[Id] {
+        self.context
+            .configurations
+            .lists
+            .get(self.shared.exchanges.set(end))
+    }
+
+    /// Whether a timer's exchange only sets it again. An exchange without an end is reported when its
+    /// timer fires.
+    fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
+        let goals = self.context.configurations.goals(configuration);
+        let same = (
+            configuration,
+            self.graph.watch(is_open, false).after(goals).status,
+        );
+        let (ends, exchanges) = (self.ends(from, id), &self.shared.exchanges);
+        let is_same = |end: &State| exchanges.standing(*end) == same && self.set(*end) == [id];
+        ends.is_ok_and(|ends| ends.iter().all(is_same))
+    }
+
+    /// The value of [`Firing::free`]. Only a timer that may be free is tried, because another might be
+    /// unable to fire, and its exchange would then be in no run.
+    fn free(
+        &mut self,
+        zone: Option<u32>,
+        end: State,
+        to: (Configuration, bool),
+        shape: u32,
+    ) -> u64 {
+        let (zone, mut free) = (zone.map(|it| self.shared.zones.get(it)), 0);
+        for (at, &(id, _)) in (0..u64::BITS).zip(&*self.shared.zones.timers(shape)) {
+            let is_bound = self.set(end).contains(&id)
+                || (zone.iter().flat_map(|it| it.shape.iter())).any(|it| it.0 == id);
+            free |= u64::from(!is_bound && self.is_idle(to, id)) << at;
+        }
+        free
+    }
+
+    fn canonical(&mut self, configuration: Configuration, zone: u32) -> (Configuration, u32) {
+        let all = &mut *self.context.configurations;
+        if !self.graph.omits_timers || all.cache.group.order() == 1 {
+            return (configuration, zone);
+        }
+        let known = self.shared.canonical.entry(configuration);
+        let image = known.or_insert_with(|| all.canonical(configuration)).0;
+        let shape = self.shape(image);
+        let Shared {
+            zones,
+            canonical,
+            images,
+            ..
+        } = &mut *self.shared;
+        let renamed = canonical[&configuration].1.iter().map(|&by| match by {
+            IDENTITY => zone,
+            _ => *images.entry((zone, by, shape)).or_insert_with(|| {
+                let timers = Arc::clone(&zones.get(zone).shape);
+                let timers = timers.iter().map(|&(id, _)| match id {
+                    CLIENT => id,
+                    _ => self
+                        .context
+                        .configurations
+                        .cache
+                        .image(Part::Action, id, by),
+                });
+                zones.renamed(zone, &Vec::from_iter(timers), shape)
+            }),
+        });
+        (image, renamed.min().expect("the identity is a permutation"))
+    }
+
+    fn edge(&mut self, from: Node, fired: Option<(u32, u32)>, end: State) -> Edge {
+        let (configuration, status) = self.shared.exchanges.standing(end);
+        let continues = !matches!(status, Status::Idle | Status::Triggered);
+        let shape = self.shape(configuration);
+        let is_open = matches!(status, Status::Waiting | Status::Triggered);
+        let free = match self.graph.omits_timers {
+            true => self.free(fired.map(|it| it.0), end, (configuration, is_open), shape),
+            false => 0,
+        };
+        let set = self.shared.exchanges.set(end);
+        let timers = self.context.configurations.lists.get(set);
+        let firing = Firing {
+            fired,
+            shape,
+            set,
+            free,
+            // Without a goal, the latest times would only tell zones apart.
+            restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
+        };
+        let zone = self.shared.zones.after(firing, timers);
+        let (configuration, zone) = self.canonical(configuration, zone);
+        Edge {
+            to: (self.graph).intern(&[configuration, zone, is_open.into()], from),
+            timer: fired.map_or(NONE, |it| it.1),
+            end,
+            is_due: status == Status::Left && self.graph.goal.kind != Kind::DeliveriesEnd
+                || self.is_due(from),
+            continues,
+        }
+    }
+
+    /// Counts an expansion, and checks the limits at intervals.
+    pub fn must_stop(&mut self) -> bool {
+        self.shared.expansions = self.shared.expansions.wrapping_add(1);
+        self.shared.expansions.is_multiple_of(CHECK_EVERY)
+            && (self.graph.nodes.is_full() || self.context.must_stop())
+    }
+
+    /// Appends the edges of a node.
+    ///
+    /// # Errors
+    ///
+    /// With the last segment of the run, if an exchange has no end.
+    pub fn edges(
+        &mut self,
+        node: Node,
+        edges: &mut Vec<Edge>,
+    ) -> Result<(), (Unfinished, Option<(Shape, usize)>)> {
+        let (configuration, number, is_open) = match self.graph.parts(node) {
+            Ok(parts) => parts,
+            Err(first) => {
+                let words = self
+                    .shared
+                    .exchanges
+                    .words(self.context.configurations, first);
+                let ends = self.shared.exchanges.ends_after(self.context, words, &[]);
+                let ends = Words::from_slice(
+                    self.shared
+                        .exchanges
+                        .ends
+                        .get(ends.map_err(|it| (it, None))?),
+                );
+                edges.extend(ends.into_iter().map(|end| self.edge(node, None, end)));
+                return Ok(());
+            }
+        };
+        let zone = self.shared.zones.get(number);
+        for timer in (0..zone.shape.len()).filter(|it| zone.can_fire(*it)) {
+            let ends = self.ends((configuration, is_open), zone.shape[timer].0);
+            let ends = ends.map_err(|it| (it, Some((Arc::clone(&zone.shape), timer))))?;
+            let fired = Some((number, timer as u32));
+            edges.extend(ends.into_iter().map(|end| self.edge(node, fired, end)));
+        }
+        Ok(())
+    }
+
+    /// An edge with its steps.
+    pub fn segment(&mut self, from: Node, edge: &Edge) -> Segment {
+        let (fired, moves): (_, Vec<TimedEvent>) = match self.graph.parts(from) {
+            Ok((configuration, zone, is_open)) => {
+                let shape = Arc::clone(&self.shared.zones.get(zone).shape);
+                let (id, _) = shape[edge.timer as usize];
+                let (words, causes) = self.causes((configuration, is_open), id);
+                let moves = match causes.is_empty() {
+                    true => vec![(Some(0), self.timeout(id))],
+                    false => (self.shared.exchanges).way(self.context, &words, &causes, edge.end),
+                };
+                (Some((shape, edge.timer as usize)), moves)
+            }
+            Err(first) => {
+                let words = self
+                    .shared
+                    .exchanges
+                    .words(self.context.configurations, first);
+                (
+                    None,
+                    (self.shared.exchanges).way(self.context, &words, &[], edge.end),
+                )
+            }
+        };
+        Segment {
+            fired,
+            set: self.set(edge.end).to_vec(),
+            restarts: !edge.continues,
+            moves,
+        }
+    }
+
+    /// The segments of a path that begins in this node.
+    pub fn segments(&mut self, mut from: Node, path: &[Edge]) -> Vec<Segment> {
+        let segments =
+            (path.iter()).map(|edge| self.segment(std::mem::replace(&mut from, edge.to), edge));
+        segments.collect()
+    }
+
+    /// The first segments of the run on which a node was first reached, at most `count`.
+    pub fn segments_to(&mut self, node: Node, count: usize) -> Vec<Segment> {
+        let parent = |it: &Node| Some(self.graph.parents[*it as usize]).filter(|it| *it != NONE);
+        let nodes: Vec<Node> = std::iter::successors(Some(node), parent).collect();
+        self.shared.exchanges.is_replaying = true;
+        let segments = nodes.windows(2).rev().take(count).map(|pair| {
+            let mut edges = Vec::new();
+            (self.edges(pair[1], &mut edges).ok()).expect("the search has expanded this node");
+            let edge = edges.iter().find(|it| it.to == pair[0]);
+            self.segment(pair[1], edge.expect("the search has taken this edge"))
+        });
+        let segments = segments.collect();
+        self.shared.exchanges.is_replaying = false;
+        segments
+    }
+}

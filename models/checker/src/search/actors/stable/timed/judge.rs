@@ -1,0 +1,277 @@
+//! Decides one property on its graph, and finds its worst case.
+//!
+//! A cycle with an edge on which the goal is due is a violation. Otherwise the worst case is the longest
+//! path to such an edge. A cycle from which one can be reached makes that time unbounded. A *leads to*
+//! follows only the edges that keep an obligation open, and the targets of the others become roots.
+
+use std::collections::VecDeque;
+use std::collections::hash_map::Entry;
+
+use foldhash::HashMap;
+
+use super::endings::{Ending, Steps};
+use super::graph::{Edge, Walker};
+use super::reachability::Reachability;
+use super::schedule::{self, Segment};
+use crate::search::actors::ids::at;
+use crate::search::synchronous::Node;
+use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
+
+/// With the default memory limit, a run that misses a deadline may have this many timeouts.
+const LATE_RUN_MAX: usize = 250_000;
+
+/// The goal is never due again.
+pub const NEVER: i64 = i64::MIN;
+pub const UNBOUNDED: i64 = i64::MAX;
+
+/// The results for the starts so far.
+#[derive(Default)]
+pub struct Results {
+    tarjan: Tarjan<Edge>,
+    labels: Labels,
+}
+
+#[derive(Default)]
+struct Labels {
+    reachability: Reachability,
+    /// By configuration.
+    is_entered: Vec<bool>,
+    /// By node: the most ticks from its latest time to a moment at which the goal is due. A node that
+    /// is not finished has [`UNBOUNDED`].
+    longest: Vec<i64>,
+}
+
+struct Judge<'a, 'b> {
+    walker: Walker<'a, 'b>,
+    labels: &'a mut Labels,
+    /// Each with the novelty of the way to it.
+    roots: VecDeque<(Node, usize)>,
+    /// By depth on the current way: the latest time of the edge to it, and its novelty.
+    way: Vec<(i64, usize)>,
+    /// A run that misses the goal forever: a node, and a cycle through it unless it is a dead end.
+    lasso: Option<(Node, Vec<Edge>)>,
+}
+
+enum Stop {
+    /// The current way misses the deadline.
+    Late,
+    Ended(Ending),
+}
+
+/// Judges all runs from a start. Returns the longest time, with the root from which it counts.
+pub fn visit(
+    walker: Walker<'_, '_>,
+    results: &mut Results,
+    start: Node,
+) -> Result<(i64, Node), Ending> {
+    let deadline = walker.graph.goal.deadline.unwrap_or(UNBOUNDED);
+    let (mut judge, mut worst) = (Judge::new(walker, &mut results.labels), (NEVER, start));
+    judge.roots.push_back((start, 0));
+    while let Some((root, novelty)) = judge.roots.pop_front() {
+        judge.way = vec![(0, novelty)];
+        let visited = results.tarjan.visit(root, &mut judge);
+        if let Some((node, cycle)) = judge.lasso.take() {
+            let stem = judge.walker.run_to(node, usize::MAX)?;
+            let cycle = judge.walker.segments(node, &cycle);
+            let steps = match cycle.is_empty() {
+                true => Some((
+                    schedule::finite(&stem),
+                    stem.iter().map(|it| it.moves.len()).sum(),
+                )),
+                false => schedule::lasso(&stem, &cycle),
+            };
+            return Err(Ending::Violated(
+                steps.map(|(moves, before)| (moves, Some(before))),
+            ));
+        }
+        match visited {
+            Err(Stop::Ended(ending)) => return Err(ending),
+            Ok(()) if judge.longest(root) <= deadline => {}
+            Ok(()) | Err(Stop::Late) => {
+                let most = judge
+                    .walker
+                    .context
+                    .monitor
+                    .settings
+                    .scaled_by_memory(LATE_RUN_MAX);
+                return Err(Ending::Violated(Some(
+                    judge.run_beyond(root, deadline, most)?,
+                )));
+            }
+        }
+        if judge.longest(root) > worst.0 {
+            worst = (judge.longest(root), root);
+        }
+    }
+    Ok(worst)
+}
+
+/// A run from a start that takes the longest time.
+pub fn worst_run(mut walker: Walker<'_, '_>, start: Node) -> Result<Steps, Ending> {
+    let (mut results, most) = (Results::default(), walker.context.depth_max());
+    let (time, root) = visit(walker.borrowed(), &mut results, start)?;
+    match time {
+        NEVER | UNBOUNDED => Err(Ending::Unshown),
+        _ => Judge::new(walker, &mut results.labels).run_beyond(root, time - 1, most),
+    }
+}
+
+/// The edges to `last`, from a map of each key to its predecessor and its edge.
+fn path_to<K: Copy + Eq + std::hash::Hash>(
+    parents: &HashMap<K, Option<(K, Edge)>>,
+    last: K,
+) -> Vec<Edge> {
+    let back = std::iter::successors(parents[&last], |(key, _)| parents[key]);
+    let mut path: Vec<Edge> = back.map(|(_, edge)| edge).collect();
+    path.reverse();
+    path
+}
+
+/// The edges of a shortest path between two nodes of a component.
+fn path_within(component: &Component<'_, Edge>, from: Node, to: Node) -> Vec<Edge> {
+    let (mut parents, mut queue) = (HashMap::from_iter([(from, None)]), VecDeque::from([from]));
+    while let Some(node) = queue.pop_front() {
+        for edge in component
+            .member(node)
+            .into_iter()
+            .flat_map(|it| component.edges(it))
+        {
+            parents.entry(edge.to).or_insert_with(|| {
+                queue.push_back(edge.to);
+                Some((node, *edge))
+            });
+        }
+    }
+    path_to(&parents, to)
+}
+
+impl<'a, 'b> Judge<'a, 'b> {
+    fn new(walker: Walker<'a, 'b>, labels: &'a mut Labels) -> Self {
+        Self {
+            walker,
+            labels,
+            roots: VecDeque::new(),
+            way: Vec::new(),
+            lasso: None,
+        }
+    }
+
+    fn longest(&self, node: Node) -> i64 {
+        *self.labels.longest.get(node as usize).unwrap_or(&UNBOUNDED)
+    }
+
+    /// A run with the fewest timeouts in which the goal is due more than `limit` ticks after the root.
+    /// There must be one.
+    fn run_beyond(&mut self, root: Node, limit: i64, timeouts_max: usize) -> Result<Steps, Ending> {
+        let mut segments = self.walker.run_to(root, usize::MAX)?;
+        let (mut parents, mut edges) = (HashMap::from_iter([((root, 0), None)]), Vec::new());
+        let mut queue = VecDeque::from([((root, 0_i64), 0)]);
+        while let Some((key @ (node, time), timeouts)) = queue.pop_front() {
+            if timeouts > timeouts_max {
+                return Err(Ending::TooLong);
+            }
+            edges.clear();
+            self.walker.expand(node, &mut edges)?;
+            let time = (time + self.walker.wait(node)).min(limit + 1);
+            if let Some(last) = edges.iter().find(|it| it.is_due && time > limit) {
+                // Time counts from the root, however it was first reached.
+                segments
+                    .last_mut()
+                    .into_iter()
+                    .for_each(|it| it.restarts = true);
+                let later = self
+                    .walker
+                    .segments(root, &[path_to(&parents, key), vec![*last]].concat());
+                segments.extend(later.into_iter().map(|it| Segment {
+                    restarts: false,
+                    ..it
+                }));
+                return Ok((schedule::finite(&segments), None));
+            }
+            let leads_on =
+                |it: &&Edge| it.continues && self.longest(it.to).saturating_add(time) > limit;
+            for edge in edges.iter().filter(leads_on) {
+                if let Entry::Vacant(unseen) = parents.entry((edge.to, time)) {
+                    unseen.insert(Some((key, *edge)));
+                    queue.push_back(((edge.to, time), timeouts + 1));
+                }
+            }
+        }
+        unreachable!("the search has found a path that takes longer")
+    }
+}
+
+impl Digraph<Edge> for Judge<'_, '_> {
+    type Stop = Stop;
+
+    fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<Edge>) -> Result<(), Stop> {
+        if self.lasso.is_some() {
+            return Err(Stop::Ended(Ending::Violated(None)));
+        }
+        let (first, (time, mut novelty)) = (edges.len(), self.way[depth]);
+        let Labels {
+            reachability,
+            is_entered,
+            ..
+        } = self.labels;
+        if reachability
+            .is_settled(&mut self.walker, node, novelty)
+            .map_err(Stop::Ended)?
+        {
+            return Ok(());
+        }
+        if self
+            .walker
+            .graph
+            .parts(node)
+            .is_ok_and(|it| !std::mem::replace(at(is_entered, it.0), true))
+        {
+            novelty = self.walker.grown(novelty, node).map_err(Stop::Ended)?;
+        }
+        self.walker.expand(node, edges).map_err(Stop::Ended)?;
+        let time = time + self.walker.wait(node);
+        self.way.truncate(depth + 1);
+        self.way.push((time, novelty));
+        let is_late = (self.walker.graph.goal.deadline).is_some_and(|deadline| time > deadline);
+        if is_late && edges[first..].iter().any(|it| it.is_due) {
+            return Err(Stop::Late);
+        }
+        if edges.len() == first && self.walker.is_due(node) {
+            self.lasso = Some((node, Vec::new()));
+        }
+        let others = edges.extract_if(first.., |it| !it.continues);
+        (self.roots).extend(others.map(|it| (it.to, novelty)));
+        Ok(())
+    }
+
+    fn component(&mut self, component: &Component<'_, Edge>) {
+        let (mut longest, mut due) = (NEVER, None);
+        for member in 0..component.size() {
+            let node = component.node(member);
+            let mut later = if self.walker.is_due(node) { 0 } else { NEVER };
+            for edge in component.edges(member) {
+                later = later.max(if edge.is_due { 0 } else { NEVER });
+                match component.member(edge.to) {
+                    Some(_) => due = due.or(edge.is_due.then_some((node, *edge))),
+                    None => later = later.max(self.longest(edge.to)),
+                }
+            }
+            if later != NEVER {
+                longest = longest.max(later.saturating_add(self.walker.wait(node)));
+            }
+        }
+        // Every timer lasts at least one tick, so time passes on every cycle.
+        if longest != NEVER && component.has_cycle() {
+            longest = UNBOUNDED;
+        }
+        self.labels
+            .longest
+            .resize(self.walker.graph.len(), UNBOUNDED);
+        (0..component.size())
+            .for_each(|it| self.labels.longest[component.node(it) as usize] = longest);
+        if let Some((node, edge)) = due.filter(|_| self.lasso.is_none()) {
+            let cycle = [vec![edge], path_within(component, edge.to, node)].concat();
+            self.lasso = Some((node, cycle));
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! A cache of limited size for the states within exchanges. A forgotten state is searched again.
+
+use crate::search::fingerprint::Fingerprint;
+
+/// The cache grows to 64 MiB, and further only if one exchange needs that.
+const BUCKETS_MAX: usize = 1 << 20;
+const WAYS: usize = 4;
+
+/// One cache line. An entry is 96 bits of a fingerprint and then the value, or 0 if it is free. The
+/// most recently used entry comes first.
+#[derive(Clone, Copy, Default)]
+#[repr(align(64))]
+struct Bucket([Fingerprint; WAYS]);
+
+pub struct Memo {
+    buckets: Vec<Bucket>,
+    /// The insertions so far, and those of the current exchange.
+    inserted: usize,
+    pub recent: usize,
+}
+
+impl Default for Memo {
+    fn default() -> Self {
+        Self {
+            buckets: vec![Bucket::default(); 16],
+            inserted: 0,
+            recent: 0,
+        }
+    }
+}
+
+impl Memo {
+    #[inline]
+    fn bucket(&mut self, key: Fingerprint) -> &mut [Fingerprint; WAYS] {
+        let index = (key >> 64) as usize & (self.buckets.len() - 1);
+        &mut self.buckets[index].0
+    }
+
+    #[inline]
+    pub fn get(&mut self, key: Fingerprint) -> Option<u32> {
+        let bucket = self.bucket(key);
+        let at = bucket.iter().position(|it| (it ^ key) >> u32::BITS == 0)?;
+        bucket.swap(0, at);
+        Some(bucket[0] as u32)
+    }
+
+    #[inline]
+    fn push(&mut self, entry: Fingerprint) {
+        let bucket = self.bucket(entry);
+        *bucket = [entry, bucket[0], bucket[1], bucket[2]];
+    }
+
+    #[inline]
+    pub fn insert(&mut self, key: Fingerprint, value: u32) {
+        self.push(key >> u32::BITS << u32::BITS | Fingerprint::from(value));
+        (self.inserted, self.recent) = (self.inserted + 1, self.recent + 1);
+        let size = self.buckets.len();
+        if self.recent > 2 * size || size < BUCKETS_MAX && self.inserted > 3 * size {
+            let old = std::mem::replace(&mut self.buckets, vec![Bucket::default(); 2 * size]);
+            let entries = old.iter().flat_map(|it| it.0.into_iter().rev());
+            entries.filter(|it| *it != 0).for_each(|it| self.push(it));
+        }
+    }
+}

@@ -1,0 +1,305 @@
+//! Liveness with the timers' durations. It has the runs of [`PartialSynchrony`](crate::PartialSynchrony)
+//! after stabilisation, without the history. `docs/evidence/reductions.md` has the limits.
+//!
+//! A cycle on which the goal is ever false is a violation. Without such a cycle, the worst case is
+//! the longest path to a state in which the goal is false. If such a state is reachable from any
+//! cycle, the time is unbounded. The search does not rely on fairness, so symmetry preserves its
+//! cycles and worst cases.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `exchanges`, on `watch` and `memo` | the deliveries between two timeouts |
+//! | `zones` | which timer can fire next, and how late |
+//! | `graph` | combines both for one property |
+//! | `reachability` | finds the nodes after which the goal stays true |
+//! | `judge` | finds violations and the worst case in that graph |
+//! | `endings`, `schedule` | rebuild a run, and give it times |
+//!
+//! For `safety_after_stabilisation`, a second graph keeps the history and the states of the actors
+//! that are down. It evaluates the invariants in every state of each exchange.
+
+use super::Context;
+use super::configurations::Configuration;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::plan::{Goal, Kind};
+use crate::search::actors::verdicts::findings::{
+    Finding, GROWS, Method, Origin, Stabilised, Within,
+};
+use crate::search::synchronous::{Mask, Node};
+
+mod endings;
+mod exchanges;
+mod graph;
+mod judge;
+mod memo;
+mod reachability;
+mod schedule;
+mod watch;
+mod zones;
+
+use endings::{Ending, Steps};
+use graph::{Graph, Shared, Walker};
+use judge::{NEVER, Results, UNBOUNDED};
+
+const CASCADE: &str = "Time stands still in a run whose deliveries never end.";
+const NO_WORST_RUN: &str =
+    "The search of its worst run contradicts the search without free timers.";
+const TOO_LONG: &str =
+    "A path misses the deadline, but has too many timeouts to be confirmed. Raise --memory.";
+const NO_TIMES: &str = "A path violates it, but no run with times was found for that path.";
+
+/// A way in which the system stabilises.
+#[derive(Clone)]
+pub struct Start {
+    pub origin: Origin,
+    pub configuration: Configuration,
+    /// The envelopes in flight.
+    pub network: Vec<Id>,
+    /// The properties that cover it, and those of them with an open obligation.
+    pub properties: Mask,
+    pub open: Mask,
+}
+
+/// The search of one property. Its graph omits free timers, so each run that is shown comes from a
+/// second search of its start with all timers.
+struct Property {
+    graph: Graph,
+    results: Results,
+    /// The longest time so far.
+    worst: Option<(i64, Start)>,
+    ending: Option<(Ending, Start)>,
+}
+
+pub struct Timed {
+    shared: Shared,
+    properties: Vec<Property>,
+    /// The runs that violate properties of states or steps, each after those properties.
+    violations: Vec<(Mask, Goal, Steps, Start)>,
+    /// Whether a violation has ended the whole search.
+    is_over: bool,
+}
+
+fn script(
+    context: &Context<'_>,
+    goal: &Goal,
+    (steps, cycle): Steps,
+    start: &Start,
+) -> (Origin, Stabilised) {
+    let stabilised = Stabilised {
+        down: context
+            .configurations
+            .down(context.configurations.words(start.configuration))
+            .to_vec(),
+        client: goal.client.as_ref().map(|_| goal.property),
+        steps,
+        cycle,
+    };
+    (start.origin, stabilised)
+}
+
+/// Calls a search with the node of a start.
+fn from_start<T>(
+    (graph, shared, context): (&mut Graph, &mut Shared, &mut Context<'_>),
+    start: &Start,
+    search: impl FnOnce(Walker<'_, '_>, Node) -> T,
+) -> T {
+    let is_open = start.open >> graph.goal.property & 1 == 1;
+    let mut walker = Walker {
+        graph,
+        shared,
+        context,
+    };
+    let node = walker.start(start.configuration, &start.network, is_open);
+    search(walker, node)
+}
+
+impl Property {
+    fn new(goal: Goal, omits_timers: bool) -> Self {
+        Self {
+            graph: Graph::new(goal, omits_timers),
+            results: Results::default(),
+            worst: None,
+            ending: None,
+        }
+    }
+
+    fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_>, start: &Start) {
+        let search = |walker: Walker<'_, '_>, node| judge::visit(walker, &mut self.results, node);
+        match from_start((&mut self.graph, shared, context), start, search) {
+            // An earlier start usually has a shorter run.
+            Ok((time, _))
+                if time > NEVER
+                    && self
+                        .worst
+                        .as_ref()
+                        .is_none_or(|it| (time, it.1.origin) > (it.0, start.origin)) =>
+            {
+                self.worst = Some((time, start.clone()));
+            }
+            Ok(_) => {}
+            Err(Ending::Unshown) => {
+                *self = Self::new(self.graph.goal.clone(), false);
+                self.visit(shared, context, start);
+                self.ending.get_or_insert((Ending::Unshown, start.clone()));
+            }
+            Err(ending) => self.ending = Some((ending, start.clone())),
+        }
+    }
+
+    fn is_violated(&self) -> bool {
+        matches!(self.ending, Some((Ending::Violated(Some(_)), _)))
+    }
+}
+
+impl Timed {
+    pub fn new(goals: Vec<Goal>) -> Self {
+        Self {
+            shared: Shared::default(),
+            properties: goals
+                .into_iter()
+                .map(|it| Property::new(it, true))
+                .collect(),
+            violations: Vec::new(),
+            is_over: false,
+        }
+    }
+
+    /// Judges all runs from a start, for each property whose search has not ended.
+    pub fn visit(&mut self, context: &mut Context<'_>, start: &Start) {
+        let mut places = 0..;
+        while let Some(it) = places.next().and_then(|at| self.properties.get_mut(at)) {
+            let is_covered = start.properties >> it.graph.goal.property & 1 == 1;
+            if it.ending.is_some()
+                || !is_covered
+                || self.is_over
+                || context.configurations.cache.model.is_refused()
+            {
+                continue;
+            }
+            it.visit(&mut self.shared, context, start);
+            // The search goes on for the other properties of states and steps.
+            while let Some((Ending::Unsafe(steps, shown), _)) =
+                it.ending.take_if(|it| matches!(it.0, Ending::Unsafe(..)))
+            {
+                self.violations
+                    .push((shown, it.graph.goal.clone(), steps, start.clone()));
+                (context.configurations.safety.iter_mut()).for_each(|it| it.open &= !shown);
+                if context.configurations.open() == 0 {
+                    self.is_over = true;
+                    return;
+                }
+                *it = Property::new(it.graph.goal.clone(), true);
+                it.visit(&mut self.shared, context, start);
+            }
+            self.is_over = it.is_violated() && it.graph.goal.ends_search;
+            // The check can still pass, so the deliveries must end in this property's other runs too.
+            if it.is_violated() && !it.graph.goal.expected {
+                let goal = it.graph.goal.never_due();
+                self.properties.push(Property::new(goal, true));
+            }
+        }
+    }
+
+    fn endings(&self) -> impl Iterator<Item = (&Property, &(Ending, Start))> {
+        (self.properties.iter()).filter_map(|it| Some((it, it.ending.as_ref()?)))
+    }
+
+    /// Whether a limit has ended a search. An unusable duration ends them too.
+    pub fn has_reached_limit(&self) -> bool {
+        self.endings().any(|(_, it)| matches!(it.0, Ending::Limit))
+    }
+
+    /// The run that violates the property with this index, if one was found.
+    pub fn witness(&self, (index, method): (usize, Method)) -> Option<(&Goal, &Steps, &Start)> {
+        if let Some((_, goal, steps, start)) =
+            self.violations.iter().find(|it| it.0 >> index & 1 == 1)
+        {
+            return Some((goal, steps, start));
+        }
+        self.endings()
+            .find_map(|(Property { graph, .. }, (ending, start))| {
+                let (violated, steps) = match ending {
+                    Ending::Violated(steps) => {
+                        (Method::Liveness(graph.goal.property), steps.as_ref()?)
+                    }
+                    Ending::Cascade(steps) => (Method::DeliveriesEnd, steps),
+                    _ => return None,
+                };
+                (violated == method).then_some((&graph.goal, steps, start))
+            })
+    }
+
+    /// Discards the results of some starts. The search cannot go on afterwards.
+    pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
+        self.violations.retain(|it| !is_it(it.3.origin));
+        (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
+    }
+
+    /// Orders searches by their worst cases for a property. `None` if its goal was never due.
+    pub fn worst(&self, property: usize) -> Option<i64> {
+        let own = self
+            .properties
+            .iter()
+            .find(|it| it.graph.goal.property == property)?;
+        let was_due = self.shared.exchanges.due >> property & 1 == 1;
+        (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
+    }
+
+    /// The finding for a property. `is_complete` says that all
+    /// starts were visited. For a property of states or steps, it only says why the search is
+    /// incomplete.
+    pub fn finding(
+        &mut self,
+        context: &mut Context<'_>,
+        property @ (_, method): (usize, Method),
+        is_complete: bool,
+    ) -> Finding<(Origin, Stabilised)> {
+        if context.configurations.cache.model.is_refused() {
+            return Finding::Absent(None);
+        }
+        if let Some((goal, steps, start)) = self.witness(property) {
+            return Finding::Witness(script(context, goal, steps.clone(), start));
+        }
+        let is_own = |it: &&mut Property| match it.graph.goal.kind {
+            Kind::DeliveriesEnd => !matches!(method, Method::Liveness(_)) && it.ending.is_some(),
+            _ => method == Method::Liveness(it.graph.goal.property),
+        };
+        let Some(it) = self.properties.iter_mut().find(is_own) else {
+            return Finding::Absent(None);
+        };
+        let within = match (&it.ending, &it.worst) {
+            (Some((Ending::Grows(steps), start)), _) => {
+                return Finding::Open(
+                    GROWS.to_owned(),
+                    Some(script(context, &it.graph.goal, steps.clone(), start)),
+                );
+            }
+            (Some((Ending::Violated(_) | Ending::Unshown, _)), _) => {
+                return Finding::Open(NO_TIMES.to_owned(), None);
+            }
+            (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
+            (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
+            _ if !is_complete => None,
+            // Each obligation is met in the exchange that opens it, unless there is none.
+            (_, None) => {
+                let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
+                was_due.then_some(Within::Ticks(Some(0), None))
+            }
+            (_, Some((UNBOUNDED, _))) => Some(Within::Ticks(None, None)),
+            (_, Some((time, start))) => {
+                let graph = &mut Graph::new(it.graph.goal.clone(), false);
+                match from_start((graph, &mut self.shared, context), start, judge::worst_run) {
+                    Ok(steps) => {
+                        let run = script(context, &graph.goal, steps, start);
+                        Some(Within::Ticks(Some(*time as u64), Some(run)))
+                    }
+                    Err(Ending::Limit | Ending::TooLong) => {
+                        Some(Within::Ticks(Some(*time as u64), None))
+                    }
+                    Err(_) => return Finding::Open(NO_WORST_RUN.to_owned(), None),
+                }
+            }
+        };
+        Finding::Absent(within)
+    }
+}

@@ -1,0 +1,112 @@
+//! Gives each timeout of a run a time, by solving the run's difference constraints.
+
+use foldhash::HashMap;
+
+use super::zones::Shape;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::model::span::Ticks;
+use crate::search::actors::verdicts::findings::TimedEvent;
+
+/// A cycle is unrolled at most so many times to find a lap after which the timers' ages repeat.
+const LAPS_MAX: usize = 1 << 12;
+
+/// A timeout with its exchange, or the exchange at stabilisation.
+#[derive(Clone)]
+pub struct Segment {
+    /// The timers that are pending before it, and the index of the one that fires.
+    pub fired: Option<(Shape, usize)>,
+    /// The timers that it sets.
+    pub set: Vec<Id>,
+    /// Whether the time of a *leads to* counts from here.
+    pub restarts: bool,
+    pub moves: Vec<TimedEvent>,
+}
+
+/// For each segment and each timer that is pending before it: the segment that has set the timer, unless it
+/// was set before stabilisation.
+fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
+    let mut last = HashMap::default();
+    let of_segments = segments.iter().enumerate().map(|(at, segment)| {
+        let pending = segment.fired.iter().flat_map(|(shape, _)| shape.iter());
+        let setters = pending.map(|(id, _)| last.get(id).copied()).collect();
+        last.extend(segment.set.iter().map(|id| (*id, at)));
+        setters
+    });
+    of_segments.collect()
+}
+
+/// A time for each segment, each as long after the last restart as it can be (Bellman and Ford).
+fn times(segments: &[&Segment]) -> Vec<i64> {
+    // Each says that the time of the first segment exceeds that of the second by at most so much.
+    let mut constraints: Vec<(usize, usize, i64)> = Vec::new();
+    for ((at, segment), setters) in segments.iter().enumerate().zip(setters(segments)) {
+        let Some((shape, fired)) = &segment.fired else {
+            continue;
+        };
+        constraints.push((at - 1, at, 0));
+        for (timer, ((_, span), setter)) in shape.iter().zip(setters).enumerate() {
+            constraints.push((at, setter.unwrap_or(0), span.most.into()));
+            if let Some(setter) = setter.filter(|_| timer == *fired) {
+                constraints.push((setter, at, -i64::from(span.least)));
+            }
+        }
+    }
+    let mut times = vec![i64::MAX / 2; segments.len()];
+    times[segments.iter().rposition(|it| it.restarts).unwrap_or(0)] = 0;
+    for _ in 0..segments.len() {
+        let before = times.clone();
+        for &(later, earlier, most) in constraints.iter().chain(constraints.iter().rev()) {
+            times[later] = times[later].min(times[earlier] + most);
+        }
+        if times == before {
+            break;
+        }
+    }
+    times
+}
+
+fn moves(segments: &[&Segment], times: &[i64]) -> Vec<TimedEvent> {
+    let mut all = Vec::new();
+    for (at, segment) in segments.iter().enumerate() {
+        let first = all.len();
+        all.extend(&segment.moves);
+        if segment.fired.is_some() {
+            all[first] = (
+                Some((times[at] - times[at - 1]) as Ticks),
+                segment.moves[0].1,
+            );
+        }
+    }
+    all
+}
+
+/// The steps of a finite run, whose last timeout is as late as it can be.
+pub fn finite(segments: &[Segment]) -> Vec<TimedEvent> {
+    let segments = Vec::from_iter(segments);
+    moves(&segments, &times(&segments))
+}
+
+/// The steps of a run that repeats `cycle` forever, and the number of those before it repeats. The
+/// times may repeat only after several laps.
+pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, usize)> {
+    let counts = std::iter::successors(Some(4), |laps| Some(laps * 2));
+    counts
+        .take_while(|laps| *laps <= LAPS_MAX)
+        .find_map(|laps| {
+            let repeated = cycle.iter().cycle().take(laps * cycle.len());
+            let segments = Vec::from_iter(stem.iter().chain(repeated));
+            let (times, setters, mut seen) =
+                (times(&segments), setters(&segments), HashMap::default());
+            (stem.len()..segments.len())
+                .step_by(cycle.len())
+                .find_map(|lap| {
+                    let age = |it: &Option<usize>| {
+                        (it.is_some(), times[lap - 1] - times[it.unwrap_or(0)])
+                    };
+                    let begins: usize =
+                        seen.insert(Vec::from_iter(setters[lap].iter().map(age)), lap)?;
+                    let before = segments[..begins].iter().map(|it| it.moves.len()).sum();
+                    Some((moves(&segments[..lap], &times), before))
+                })
+        })
+}

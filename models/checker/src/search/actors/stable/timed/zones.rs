@@ -1,0 +1,219 @@
+//! Bounds on the times at which the pending timers expire: the *state classes* of Berthomieu and
+//! Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
+//!
+//! No expiry is further ahead than the longest duration, so there are finitely many zones. The search
+//! for cycles compares them by equality, because dropping an included zone could lose or invent one.
+
+use std::sync::Arc;
+
+use foldhash::HashMap;
+
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::model::span::Span;
+
+/// The pending timers of a configuration, each as the id of its timeout with its range.
+pub type Shape = Arc<[(Id, Span)]>;
+
+/// Position 0 is the present, and position `i + 1` is the expiry of timer `i` of the shape.
+#[derive(Eq, Hash, PartialEq)]
+pub struct Zone {
+    pub shape: Shape,
+    /// Row `i` and column `j` have the least upper bound of `i − j`, in ticks.
+    bounds: Vec<i64>,
+    /// The latest time of each position, less the latest time of the present. Times count from
+    /// stabilisation or from a trigger.
+    latest: Vec<i64>,
+}
+
+impl Zone {
+    /// The zone without timers.
+    fn empty() -> Self {
+        Self {
+            shape: Arc::new([]),
+            bounds: vec![0],
+            latest: vec![0],
+        }
+    }
+
+    fn bound(&self, row: usize, column: usize) -> i64 {
+        self.bounds[row * self.latest.len() + column]
+    }
+
+    /// By how many ticks the latest time of the next timeout exceeds that of the present. It is the
+    /// same for each timer that can fire.
+    pub fn wait(&self) -> i64 {
+        self.latest[1..].iter().copied().min().unwrap_or(0)
+    }
+
+    /// Whether a timer can be the first to expire.
+    pub fn can_fire(&self, timer: usize) -> bool {
+        (1..self.latest.len()).all(|other| self.bound(other, timer + 1) >= 0)
+    }
+
+    /// The part of this zone in which no other timer expires before this one.
+    fn with_first(&self, timer: usize) -> Self {
+        let (size, first) = (self.latest.len(), timer + 1);
+        let mut part = Self {
+            shape: Arc::clone(&self.shape),
+            bounds: self.bounds.clone(),
+            latest: self.latest.clone(),
+        };
+        for column in 0..size {
+            let others = (1..size).map(|other| self.bound(other, column));
+            let least = others.min().expect("a timer fires");
+            for row in 0..size {
+                let bound = &mut part.bounds[row * size + column];
+                *bound = (*bound).min(self.bound(row, first) + least);
+            }
+            part.latest[column] = self.latest[column].min(self.bound(column, first) + self.wait());
+        }
+        part
+    }
+
+    /// The same bounds for other timers. `images` has the timer that replaces each of this zone's, and
+    /// `all` has them in their order.
+    fn renamed(&self, images: &[Id], all: &Shape) -> Self {
+        let source = |id: Id| images.iter().position(|it| *it == id);
+        let shape: Shape = all
+            .iter()
+            .filter(|it| source(it.0).is_some())
+            .copied()
+            .collect();
+        self.moved(0, &shape, |id, span| {
+            source(id).map(|it| it + 1).ok_or(span)
+        })
+    }
+
+    /// The zone whose present is position `now`. `kept` finds a timer's position in this zone, or
+    /// else the time that it has left.
+    fn moved(
+        &self,
+        now: usize,
+        shape: &Shape,
+        kept: impl Fn(Id, Span) -> Result<usize, Span>,
+    ) -> Self {
+        let timers = shape.iter().map(|(id, span)| match kept(*id, *span) {
+            Ok(position) => (position, 0, 0),
+            Err(left) => (now, i64::from(left.least), i64::from(left.most)),
+        });
+        let sources: Vec<(usize, i64, i64)> = std::iter::once((now, 0, 0)).chain(timers).collect();
+        let mut bounds = Vec::with_capacity(sources.len().pow(2));
+        for (row, &(one, _, most)) in sources.iter().enumerate() {
+            for (column, &(other, least, _)) in sources.iter().enumerate() {
+                bounds.push(match row == column {
+                    true => 0,
+                    false => self.bound(one, other) + most - least,
+                });
+            }
+        }
+        let latest =
+            (sources.iter()).map(|(at, _, most)| self.latest[*at] + most - self.latest[now]);
+        Self {
+            shape: Arc::clone(shape),
+            bounds,
+            latest: latest.collect(),
+        }
+    }
+}
+
+/// A step from a zone.
+#[derive(Clone, Copy, Eq, Hash, PartialEq)]
+pub struct Firing {
+    /// The zone and the index of the timer that fires; `None` at stabilisation.
+    pub fired: Option<(u32, u32)>,
+    /// The numbers of the timers that are pending after the exchange, and of those that it has set.
+    pub shape: u32,
+    pub set: u32,
+    /// A bit for each pending timer that is free, and therefore left out.
+    pub free: u64,
+    /// Whether times count from this moment on.
+    pub restarts: bool,
+}
+
+/// The distinct zones and shapes, numbered from 0.
+#[derive(Default)]
+pub struct Zones {
+    zones: Vec<Arc<Zone>>,
+    numbers: HashMap<Arc<Zone>, u32>,
+    shapes: Vec<Shape>,
+    shape_numbers: HashMap<Shape, u32>,
+    successors: HashMap<Firing, u32>,
+}
+
+fn intern<T: Clone + Eq + std::hash::Hash>(
+    (all, numbers): (&mut Vec<T>, &mut HashMap<T, u32>),
+    value: T,
+) -> u32 {
+    *numbers.entry(value).or_insert_with_key(|value| {
+        all.push(value.clone());
+        all.len() as u32 - 1
+    })
+}
+
+impl Zones {
+    pub fn get(&self, zone: u32) -> Arc<Zone> {
+        Arc::clone(&self.zones[zone as usize])
+    }
+
+    /// The zone in which each timer is replaced by its image, which is in the shape with this
+    /// number.
+    pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
+        let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
+        intern((&mut self.zones, &mut self.numbers), Arc::new(image))
+    }
+
+    /// Whether the first zone allows all expiries that the second does.
+    pub fn includes(&self, outer: u32, inner: u32) -> bool {
+        outer == inner || {
+            let [outer, inner] = [outer, inner].map(|it| &self.zones[it as usize]);
+            outer
+                .bounds
+                .iter()
+                .zip(&inner.bounds)
+                .all(|(wide, own)| wide >= own)
+                && outer.shape == inner.shape
+        }
+    }
+
+    pub fn timers(&self, shape: u32) -> Shape {
+        Arc::clone(&self.shapes[shape as usize])
+    }
+
+    pub fn shape(&mut self, shape: Shape) -> u32 {
+        intern((&mut self.shapes, &mut self.shape_numbers), shape)
+    }
+
+    /// `set` has the timers that [`Firing::set`] stands for. The timer that has fired is among them
+    /// if it is still pending.
+    pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
+        if let Some(known) = self.successors.get(&firing) {
+            return *known;
+        }
+        let (part, now) = match firing.fired {
+            Some((zone, timer)) => (
+                self.get(zone).with_first(timer as usize),
+                timer as usize + 1,
+            ),
+            None => (Zone::empty(), 0),
+        };
+        let is_free = |at: usize| firing.free.unbounded_shr(at as u32) & 1 == 1;
+        let pending = self.shapes[firing.shape as usize].iter().enumerate();
+        let shape: Shape = pending
+            .filter(|(at, _)| !is_free(*at))
+            .map(|it| *it.1)
+            .collect();
+        let mut next = part.moved(now, &shape, |id, span| {
+            match part.shape.iter().position(|it| it.0 == id) {
+                _ if set.contains(&id) => Err(span),
+                Some(timer) => Ok(timer + 1),
+                None => Err(span.begun()),
+            }
+        });
+        if firing.restarts {
+            next.latest = (0..next.latest.len()).map(|it| next.bound(it, 0)).collect();
+        }
+        let number = intern((&mut self.zones, &mut self.numbers), Arc::new(next));
+        self.successors.insert(firing, number);
+        number
+    }
+}

@@ -1,0 +1,259 @@
+//! Turns the findings of a search into verdicts. The model itself replays and confirms each run.
+
+use std::time::Duration;
+
+use super::findings::{Finding, Within};
+use crate::properties::validate::{steps, validate};
+use crate::properties::{
+    Answer, Condition, End, Exploration, Memory, Parts, Progress, Property, Run, Verdict,
+};
+use crate::search::actors::Declined;
+use crate::search::actors::model::types::{CheckableActor, History};
+use crate::search::actors::model::{DELIVERIES_END, PartialSynchrony};
+
+const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
+const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
+
+/// The result of a search from tuples.
+pub struct Reduced<M: stateright::Model> {
+    pub exploration: Exploration<M>,
+    pub facts: Facts,
+}
+
+/// The result of an exhaustive search without states or properties.
+pub fn blank<M: stateright::Model>() -> Exploration<M> {
+    Exploration {
+        progress: Progress::default(),
+        end: End::Exhausted,
+        verdicts: Vec::new(),
+        steps: 0,
+        classes: 0,
+        memory: Memory::default(),
+        // Only the states within exchanges are compared by fingerprints.
+        fingerprint_bits: 96,
+        panic: None,
+    }
+}
+
+/// What an [`Exploration`] cannot express.
+#[derive(Clone, Debug, Default)]
+pub struct Facts {
+    /// `None` after the full search.
+    pub tuples: Option<usize>,
+    /// How the search has used interchangeable actors, or why it has not.
+    pub symmetry: Option<String>,
+    pub settled: Vec<Settled>,
+    /// The liveness properties that are undecided.
+    pub refused: Vec<Refusal>,
+    /// The properties that miss their deadline: each with the time of its run, and that deadline.
+    pub late: Vec<(Measured, Duration)>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Refusal {
+    pub name: &'static str,
+    pub why: String,
+    /// Whether the cause is a condition of the search from tuples.
+    pub is_of_tuples: bool,
+}
+
+/// A liveness property, with the time for which a run waits for its goal.
+#[derive(Clone, Debug)]
+pub struct Measured {
+    pub name: &'static str,
+    pub has_trigger: bool,
+    /// `None` if it has no limit, or if the timers take turns.
+    pub time: Option<Duration>,
+}
+
+/// A liveness property that holds.
+#[derive(Clone, Debug)]
+pub struct Settled {
+    pub measured: Measured,
+    /// If the timers take turns: the most timeouts while the goal is due, if they have a limit.
+    pub timeouts: Option<Option<u16>>,
+    pub deadline: Option<Duration>,
+    /// The interval of its client.
+    pub client: Option<Duration>,
+    /// The sets of actors that may stay down.
+    pub down: Vec<Vec<usize>>,
+}
+
+impl Facts {
+    pub fn refuse(&mut self, name: &'static str, why: String, is_of_tuples: bool) {
+        self.refused.push(Refusal {
+            name,
+            why,
+            is_of_tuples,
+        });
+    }
+}
+
+/// The verdicts of one search.
+pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
+    pub parts: Parts<'a, PartialSynchrony<A, C, H>>,
+    pub facts: Facts,
+}
+
+/// Ends a run with the first step that violates a property of steps, because a restart is two steps.
+fn first_witness<M: stateright::Model>(
+    model: &M,
+    property: &Property<M>,
+    mut run: Run<M>,
+) -> Run<M> {
+    let shows = |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
+    let first = steps(&run).position(shows);
+    run.steps.truncate(first.map_or(usize::MAX, |at| at + 1));
+    run
+}
+
+fn unconfirmed(name: &str) -> Declined {
+    Declined(format!("the run for '{name}' cannot be replayed"))
+}
+
+type Replayed<A, C, H> = Option<Run<PartialSynchrony<A, C, H>>>;
+
+impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
+    /// Each run of `finding` is `None` if the model has no such run.
+    pub fn verdict(
+        &mut self,
+        property: &Property<PartialSynchrony<A, C, H>>,
+        finding: Finding<Replayed<A, C, H>>,
+    ) -> Result<Verdict<PartialSynchrony<A, C, H>>, Declined> {
+        let mut verdict = Verdict::new(property.clone(), None, false);
+        let is_of_tuples = matches!(finding, Finding::Refused(_));
+        match finding {
+            Finding::Unknown => {}
+            Finding::Absent(within) => {
+                verdict = Verdict::new(property.clone(), None, true);
+                verdict.is_vacuous = self.has_no_step(property);
+                let mut liveness = self.parts.0.liveness.iter();
+                if let Some(index) = liveness.position(|it| it.name == property.name) {
+                    verdict.is_vacuous = within.is_none();
+                    if let Some(within) = within {
+                        verdict.witness = self.settle(index, within)?;
+                    }
+                }
+            }
+            Finding::Refused(why) | Finding::Open(why, None) => {
+                self.facts.refuse(property.name, why, is_of_tuples);
+            }
+            Finding::Open(why, Some(run)) => {
+                verdict.witness = run;
+                self.facts.refuse(property.name, why, false);
+            }
+            Finding::Witness(run) => {
+                if let Some(run) = self.confirmed(property, run)? {
+                    verdict = Verdict::new(property.clone(), Some(run), true);
+                }
+            }
+        }
+        Ok(verdict)
+    }
+
+    /// Whether the full search would find no step for a step property.
+    fn has_no_step(&self, property: &Property<PartialSynchrony<A, C, H>>) -> bool {
+        use stateright::Model;
+        let is_timed = self.parts.0.durations.is_some();
+        let model = self.parts.0.stabilising(!is_timed);
+        matches!(property.condition, Condition::EveryStep(_))
+            && !model.throughout.contains(&property.name)
+            && model
+                .init_states()
+                .iter()
+                .all(|it| model.next_states(it).is_empty())
+    }
+
+    fn measured(&self, index: usize, time: Option<Duration>) -> Measured {
+        let liveness = &self.parts.0.liveness[index];
+        Measured {
+            name: liveness.name,
+            has_trigger: liveness.trigger.is_some(),
+            time,
+        }
+    }
+
+    /// Notes that a liveness property holds, and returns its worst run.
+    fn settle(
+        &mut self,
+        index: usize,
+        within: Within<Replayed<A, C, H>>,
+    ) -> Result<Replayed<A, C, H>, Declined> {
+        let (model, liveness) = (self.parts.0, &self.parts.0.liveness[index]);
+        let (timeouts, ticks, run) = match within {
+            Within::Timeouts(most) => (Some((most < u16::MAX).then_some(most)), None, None),
+            Within::Ticks(ticks, run) => (None, ticks, run),
+        };
+        let time = ticks.map(|it| model.durations().duration(it));
+        // Without losses, a start from an empty network may be in no run.
+        if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
+            return Err(unconfirmed(liveness.name));
+        }
+        let takes_it = |run: &Run<_>| model.waited(run.last(), liveness.name) == time;
+        let run = run.map(|run| {
+            run.filter(takes_it)
+                .ok_or_else(|| unconfirmed(liveness.name))
+        });
+        let run = run.transpose()?;
+        let down = liveness.down.iter();
+        self.facts.settled.push(Settled {
+            measured: self.measured(index, time),
+            timeouts,
+            deadline: liveness.deadline,
+            client: liveness.client.as_ref().map(|it| it.0),
+            down: (down.map(|set| set.iter().map(|id| usize::from(*id)).collect())).collect(),
+        });
+        Ok(run)
+    }
+
+    /// The witness, if the model confirms it.
+    fn confirmed(
+        &mut self,
+        property: &Property<PartialSynchrony<A, C, H>>,
+        run: Replayed<A, C, H>,
+    ) -> Result<Replayed<A, C, H>, Declined> {
+        let ((model, _, fairness), name) = (self.parts, property.name);
+        let mut run = run.map(|run| first_witness(model, property, run));
+        if let Some(finite) = run.as_mut().filter(|it| it.cycle.is_none())
+            && let Some(steps) = { finite.states().position(|it| model.is_overdue(it, name)) }
+            && let Some(index) = model.liveness.iter().position(|it| it.name == name)
+        {
+            finite.steps.truncate(steps);
+            let measured = self.measured(index, model.waited(finite.last(), name));
+            (self.facts.late).extend(model.liveness[index].deadline.map(|it| (measured, it)));
+            return Ok(run);
+        }
+        let may_need_loss =
+            self.facts.tuples.is_some() && !model.is_lossy() && property.condition.is_liveness();
+        match run.map(|run| (validate(model, property, fairness, &run), run)) {
+            Some((Ok(()), run)) => return Ok(Some(run)),
+            _ if may_need_loss => return Err(Declined(format!("'{name}': {NEEDS_LOSS}"))),
+            Some((_, run)) if run.cycle.is_some() => {
+                let is_of_tuples = model.durations.is_none();
+                self.facts.refuse(name, UNFAIR.to_owned(), is_of_tuples);
+            }
+            _ => return Err(unconfirmed(name)),
+        }
+        Ok(None)
+    }
+
+    /// Leaves all liveness properties undecided if any step has set an unusable duration.
+    pub fn apply_refusal(&mut self, verdicts: &mut [Verdict<PartialSynchrony<A, C, H>>]) {
+        let Some(why) = (self.parts.0.durations.as_ref()).and_then(|it| it.refusal()) else {
+            return;
+        };
+        let (facts, model) = (&mut self.facts, self.parts.0);
+        let needs_times = |it: &Verdict<_>| {
+            it.property.condition.is_liveness()
+                || model.throughout.contains(&it.property.name) && it.witness.is_none()
+        };
+        (facts.settled, facts.refused, facts.late) = Default::default();
+        for verdict in (verdicts.iter_mut()).filter(|it| needs_times(it)) {
+            (verdict.answer, verdict.is_vacuous, verdict.witness) =
+                (Answer::Undecided, false, None);
+            if verdict.property.name != DELIVERIES_END {
+                facts.refuse(verdict.property.name, why.clone(), false);
+            }
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! What a search finds out about a property.
+
+use crate::search::actors::ids::Event;
+use crate::search::actors::model::span::Ticks;
+use crate::search::subsumption::Number;
+
+pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
+                         higher --memory follows it further:";
+
+/// A step after stabilisation. A timeout with a duration and a client's envelope have the time that
+/// passes before them.
+pub type TimedEvent = (Option<Ticks>, Event);
+
+/// A state before stabilisation, and the index of a way in which it stabilises.
+pub type Origin = (Number, usize);
+
+/// A run on ids.
+pub struct Script {
+    pub prefix: Vec<Event>,
+    pub stable: Option<Stabilised>,
+}
+
+/// The part of a run from stabilisation on.
+#[derive(Clone)]
+pub struct Stabilised {
+    /// The actors that stay down.
+    pub down: Vec<usize>,
+    /// The index of the liveness property whose client runs.
+    pub client: Option<usize>,
+    pub steps: Vec<TimedEvent>,
+    /// The number of those steps before the cycle.
+    pub cycle: Option<usize>,
+}
+
+/// How a property is decided.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Method {
+    States,
+    Steps,
+    /// The index of the property among the model's liveness properties.
+    Liveness(usize),
+    DeliveriesEnd,
+}
+
+/// The result for a property, with runs of the type `R`.
+pub enum Finding<R> {
+    /// The search has not got far enough.
+    Unknown,
+    /// A run to an example or a counterexample.
+    Witness(R),
+    /// The search has found no witness. A liveness property whose goal is ever due has its worst case.
+    Absent(Option<Within<R>>),
+    /// A condition of the search from tuples fails.
+    Refused(String),
+    /// The runs after stabilisation leave it undecided. The run may show why.
+    Open(String, Option<R>),
+}
+
+/// The longest wait for a goal.
+pub enum Within<R> {
+    /// `MAX` if there is no limit.
+    Timeouts(u16),
+    /// `None` if there is no limit. The run takes that time.
+    Ticks(Option<u64>, Option<R>),
+}
+
+impl<R> Finding<R> {
+    pub fn map<S>(self, convert: impl FnOnce(R) -> S) -> Finding<S> {
+        match self {
+            Self::Unknown => Finding::Unknown,
+            Self::Witness(run) => Finding::Witness(convert(run)),
+            Self::Absent(within) => Finding::Absent(within.map(|within| match within {
+                Within::Timeouts(most) => Within::Timeouts(most),
+                Within::Ticks(most, run) => Within::Ticks(most, run.map(convert)),
+            })),
+            Self::Refused(why) => Finding::Refused(why),
+            Self::Open(why, run) => Finding::Open(why, run.map(convert)),
+        }
+    }
+}

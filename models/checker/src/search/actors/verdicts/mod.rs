@@ -1,0 +1,6 @@
+//! The last phase: `replay` turns the `findings` into runs of the model, and `conclusions` into
+//! verdicts.
+
+pub mod conclusions;
+pub mod findings;
+pub mod replay;

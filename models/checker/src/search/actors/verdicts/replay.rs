@@ -1,0 +1,180 @@
+//! Turns what the searches find into runs of the model.
+
+use stateright::Model;
+use stateright::actor::{ActorModelAction, Envelope};
+
+use super::findings::{Script, Stabilised, TimedEvent};
+use crate::properties::Run;
+use crate::search::actors::ids::typed_model::TypedModel;
+use crate::search::actors::model::span::Ticks;
+use crate::search::actors::model::types::{Action, CheckableActor, History};
+use crate::search::actors::model::{PartialSynchrony, PhasedAction, State, waits};
+
+/// Appends a step, if the model offers it.
+fn take<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    action: PhasedAction<Action<A>>,
+) -> Option<()> {
+    let mut offered = Vec::new();
+    model.actions(run.last(), &mut offered);
+    let next = offered
+        .contains(&action)
+        .then(|| model.next_state(run.last(), action.clone()))??;
+    run.steps.push((action, next));
+    Some(())
+}
+
+/// Stabilises with an empty network. If the network loses nothing, its messages are delivered, and
+/// the rest of the run shows whether that matters.
+fn stabilise<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    Stabilised { down, client, .. }: &Stabilised,
+) -> Option<()> {
+    for actor in down {
+        take(
+            model,
+            run,
+            PhasedAction::Actors(ActorModelAction::Crash((*actor).into())),
+        )?;
+    }
+    let stabilise = PhasedAction::Stabilise {
+        down: down.iter().map(|actor| (*actor).into()).collect(),
+        loses_messages: model.is_lossy() && run.last().actors.network.len() > 0,
+        client: client.map(|property| model.liveness[property].name),
+    };
+    take(model, run, stabilise)?;
+    let mut left: Vec<_> = run
+        .last()
+        .actors
+        .network
+        .iter_deliverable()
+        .map(|it| it.to_cloned_msg())
+        .collect();
+    left.sort();
+    left.into_iter().try_for_each(|Envelope { src, dst, msg }| {
+        take(
+            model,
+            run,
+            PhasedAction::Actors(ActorModelAction::Deliver { src, dst, msg }),
+        )
+    })
+}
+
+/// Appends a timeout or a client's delivery after so many ticks, with waits if it needs them.
+fn take_timed<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    (mut ticks, action): (Ticks, Action<A>),
+) -> Option<()> {
+    let duration = |ticks: Ticks| model.durations().duration(ticks.into());
+    loop {
+        let (after, action) = (duration(ticks), action.clone());
+        if take(model, run, PhasedAction::Timed { after, action }).is_some() {
+            return Some(());
+        }
+        let wait = waits(ticks).last()?;
+        take(model, run, PhasedAction::Wait(duration(wait)))?;
+        ticks -= wait;
+    }
+}
+
+/// A message in an exchange that is declared spent, and that its receiver ignores.
+fn spent<A: CheckableActor, C, H: History>(
+    model: &PartialSynchrony<A, C, H>,
+    state: &State<A, H>,
+) -> Option<Envelope<A::Msg>> {
+    let actors = Some(&state.actors).filter(|_| state.is_stable() && model.durations.is_some())?;
+    let is_spent = |&Envelope { src, dst, ref msg }: &Envelope<A::Msg>| {
+        let delivery = ActorModelAction::Deliver {
+            src,
+            dst,
+            msg: msg.clone(),
+        };
+        model
+            .spent
+            .iter()
+            .any(|it| it(&actors.actor_states[usize::from(dst)], msg))
+            && model.model.next_state(actors, delivery).is_none()
+    };
+    actors
+        .network
+        .iter_deliverable()
+        .map(|it| it.to_cloned_msg())
+        .filter(is_spent)
+        .min()
+}
+
+fn follow<A: CheckableActor, C, H: History>(
+    typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
+    run: &mut Run<PartialSynchrony<A, C, H>>,
+    moves: &[TimedEvent],
+) -> Option<()> {
+    for &(delay, event) in moves {
+        for action in typed.actions(event) {
+            match delay {
+                Some(ticks) => take_timed(model, run, (ticks, action))?,
+                None => take(model, run, PhasedAction::Actors(action))?,
+            }
+        }
+        // The search with durations has forgotten the spent messages.
+        while let Some(Envelope { src, dst, msg }) = spent(model, run.last()) {
+            take(
+                model,
+                run,
+                PhasedAction::Actors(ActorModelAction::Deliver { src, dst, msg }),
+            )?;
+        }
+    }
+    Some(())
+}
+
+/// Continues a run that has just stabilised. `None` if the model has no such run.
+pub fn continued<A: CheckableActor, C, H: History>(
+    typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
+    mut run: Run<PartialSynchrony<A, C, H>>,
+    Stabilised { steps, cycle, .. }: &Stabilised,
+) -> Option<Run<PartialSynchrony<A, C, H>>> {
+    let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
+    follow(typed, &mut run, stem)?;
+    // The first lap may meet the obligation of another property, or change the kind of network.
+    for _ in 0..3 * usize::from(cycle.is_some()) {
+        let (first, mut lap) = (run.last().clone(), lap.to_vec());
+        run.cycle = Some(run.steps.len());
+        // Fairness would demand another timeout, because it ignores a step from a state to itself.
+        let is_other = |(action, next): &(_, _)| {
+            matches!(action, PhasedAction::Timed { .. }) && *next != first
+        };
+        if let [(Some(ticks @ 1..), _)] = &mut lap[..]
+            && model.next_steps(&first).iter().any(is_other)
+        {
+            take(
+                model,
+                &mut run,
+                PhasedAction::Wait(model.durations().resolution),
+            )?;
+            *ticks -= 1;
+        }
+        follow(typed, &mut run, &lap)?;
+        if *run.last() == first {
+            break;
+        }
+    }
+    Some(run)
+}
+
+/// `None` if the model has no such run.
+pub fn run_of<A: CheckableActor, C, H: History>(
+    typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
+    script: &Script,
+) -> Option<Run<PartialSynchrony<A, C, H>>> {
+    let mut run = Run::of(model.init_states().pop()?);
+    let prefix: Vec<TimedEvent> = script.prefix.iter().map(|event| (None, *event)).collect();
+    follow(typed, &mut run, &prefix)?;
+    let Some(stable) = &script.stable else {
+        return Some(run);
+    };
+    stabilise(model, &mut run, stable)?;
+    continued(typed, run, stable)
+}
