@@ -486,3 +486,17 @@ fn a_view_that_prefers_an_actor_refutes_the_symmetry() {
         assert_refuted(check, "'other' prefers an actor");
     }
 }
+
+#[test]
+fn an_invariant_about_the_crash_of_one_interchangeable_actor_is_violated_for_each_actor() {
+    use stateright::actor::ActorModelState;
+    fn is_safe<const ACTOR: usize>(_: &Peers, it: &ActorModelState<Peer, BTreeSet<Id>>) -> bool {
+        !it.crashed[ACTOR] || it.actor_states[ACTOR].0 <= it.actor_states[1 - ACTOR].0
+    }
+    for holds in [is_safe::<0>, is_safe::<1>] {
+        let rules = [((0, On::Start), vec![Do::Set(1, 1)]), ((0, On::Timer(0)), vec![Do::Become(1)])];
+        let model = peers(2, rules.into()).property(stateright::Expectation::Always, GOAL, holds);
+        let report = actors(model).ignore_network().partial_synchrony().interchangeable(0..2).check();
+        assert_eq!(property(&report, GOAL).holds, Some(false));
+    }
+}

@@ -346,7 +346,7 @@ fn a_goal_that_is_never_false_is_vacuous() {
 }
 
 #[test]
-fn a_wrong_declaration_of_spent_messages_gets_the_full_search() {
+fn a_wrong_declaration_of_spent_messages_is_not_used() {
     // The message has an effect only after two timeouts.
     let late = script(&[
         (0, Start, &[Send(0, 0), Set(0)]),
@@ -362,7 +362,7 @@ fn a_wrong_declaration_of_spent_messages_gets_the_full_search() {
         let report = check(wrong);
         assert_eq!(
             (property(&report, GOAL).holds, report.tuples()),
-            (Some(false), None)
+            (Some(false), Some(4))
         );
     }
     assert!(check(|state, _| *state == 3).tuples().is_some());

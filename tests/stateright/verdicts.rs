@@ -232,11 +232,11 @@ fn random_models_have_the_same_verdicts_with_and_without_scopes() {
         let model = random_model(&mut fastrand::Rng::with_seed(seed)).max_crashes(1);
         let model = model.record_msg_in(|_, history, it| Some(history | &[*it.msg].into()));
         let scoped = actors(model.clone())
-            .invariant("history", |it| it.history(|all| all.len() < 4))
+            .invariant("history", |it| it.history(|all| all.len() < 3))
             .invariant("actor", |it| {
                 it.each_actor(
                     |own| *own == 0,
-                    |is_idle, all| !is_idle || !all.contains(&3),
+                    |is_idle, all| !is_idle || !all.contains(&2),
                 )
             })
             .invariant("pair", |it| {
@@ -246,9 +246,9 @@ fn random_models_have_the_same_verdicts_with_and_without_scopes() {
                 it.jointly(|own| *own, |all, _| all != [&2, &1, &0])
             });
         let whole = actors(model)
-            .always("history", |_, all| all.len() < 4)
+            .always("history", |_, all| all.len() < 3)
             .always("actor", |own, all| {
-                own.iter().all(|it| **it > 0) || !all.contains(&3)
+                own.iter().all(|it| **it > 0) || !all.contains(&2)
             })
             .always("pair", |all, _| {
                 iproduct!(all, all).all(|(one, other)| **one < **other + 2)
@@ -268,5 +268,6 @@ fn random_models_have_the_same_verdicts_with_and_without_scopes() {
         assert_eq!(scoped, whole, "seed {seed}");
         scoped
     });
-    assert_eq!(verdicts.filter(|it| it.1.is_some()).unique().count(), 8);
+    let seen = verdicts.filter(|it| it.1.is_some()).unique().collect_vec();
+    assert_eq!(seen.len(), 8, "{seen:?}");
 }

@@ -1,7 +1,8 @@
 //! Alternates between the two phases, so that a shallow violation of liveness is found early.
 //!
-//! The points at which the phases alternate depend only on counts. No result therefore depends on the
-//! number of threads.
+//! The points at which the phases alternate depend only on counts. The number of threads therefore
+//! matters in only two cases. Different values with equal hashes can change which run is shown. A
+//! search that stops at a violation may or may not have met a second fault of the model.
 
 use itertools::Itertools;
 

@@ -113,7 +113,7 @@ impl<'a> Prefix<'a> {
     /// Evaluates the boundary and the properties on the candidate's tuple, which is new.
     fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
-        let (is_within, shown) = cache.judge(&tuple, &[], !self.witnessed);
+        let (is_within, shown) = cache.judge((&tuple, &[]), &[], !self.witnessed);
         let number = self.search.causes.len() as Number;
         self.firsts.push(is_within.then_some(number));
         match (is_within, self.plan.is_declared) {
@@ -137,25 +137,19 @@ impl<'a> Prefix<'a> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());
         }
-        let Cache {
-            model, properties, ..
-        } = &mut self.steps.cache;
+        let cache = &mut self.steps.cache;
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
             // A boundary on the size of the network may be all that keeps the model finite.
             self.messages_max = bits::count(network);
-            let (is_within, _) = model.judge((tuple, &envelopes), &[], 0);
+            let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within
                 .then_some(())
                 .ok_or_else(|| Declined::new("`within_boundary` reads the network"));
         }
         let mut judge = |envelopes: &[Id], down: &[usize]| {
-            Some(model.judge(
-                (tuple, envelopes),
-                down,
-                properties.unscoped & !self.witnessed,
-            ))
+            Some(cache.judge((tuple, envelopes), down, !self.witnessed))
             .filter(|it| it.0)
         };
         let (alone, actors) = (judge(&[], &[]), locals(tuple).len());

@@ -90,6 +90,9 @@ impl Walk {
             let Some(&local) = locals(&self.tuple).get(actor) else {
                 continue;
             };
+            if envelope.is_some_and(|it| steps.forgets(local, it)) {
+                continue;
+            }
             for id in steps.steps(local, envelope) {
                 let outcome = &steps.step(id).outcome;
                 if outcome.local == local

@@ -237,17 +237,18 @@ impl Cache {
     }
 
     /// [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
-    pub fn judge(&mut self, tuple: &[Id], down: &[usize], open: Mask) -> (bool, Mask) {
+    pub fn judge(&mut self, (tuple, envelopes): (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
-        let own = self.model.judge((tuple, &[]), down, open);
+        let own = self.model.judge((tuple, envelopes), down, open);
         // Ignoring the boundary in an image only adds states.
         if open == 0 && own.0 {
             return own;
         }
-        for by in self.compared() {
+        for by in if own.0 { self.compared() } else { self.group.others() } {
+            let envelopes = Vec::from_iter(envelopes.iter().map(|it| self.image(Part::Envelope, *it, by)));
             let down = Vec::from_iter(down.iter().map(|it| self.group.actor(*it, by)));
             let image = self.tuple_image(tuple, by);
-            let theirs = self.model.judge((&image, &[]), &down, open);
+            let theirs = self.model.judge((&image, &envelopes), &down, open);
             self.refute_properties(own.1 ^ theirs.1, &self.properties.names);
             if own.0 != theirs.0 {
                 self.group

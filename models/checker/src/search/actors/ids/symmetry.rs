@@ -243,7 +243,7 @@ impl Cache {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;
         };
-        for by in self.compared() {
+        for by in self.group.others() {
             let image = (
                 self.tuple_image(running, by),
                 self.image(Part::Action, timeout, by),

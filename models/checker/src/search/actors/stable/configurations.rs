@@ -221,7 +221,7 @@ impl Configurations {
             None => self.goals.push(self.cache.goals(words).of(down.properties)),
             Some(Safety { open, sees_crashes }) if self.needs_whole_states() => {
                 let down = if sees_crashes { &down.actors[..] } else { &[] };
-                let (_, shown) = self.cache.judge(words, down, open);
+                let (_, shown) = self.cache.judge((words, &[]), down, open);
                 self.shown.extend((shown != 0).then_some((number, shown)));
             }
             Some(_) => {}

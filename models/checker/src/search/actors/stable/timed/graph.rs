@@ -109,6 +109,11 @@ impl Graph {
         node
     }
 
+    /// A node without a parent or an obligation.
+    pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
+        self.intern(&[configuration, zone, 0], NONE)
+    }
+
     /// The configuration, the zone and the obligation, unless the node is a stabilisation.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {

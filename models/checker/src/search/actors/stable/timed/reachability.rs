@@ -6,18 +6,27 @@
 
 use std::collections::VecDeque;
 
+use foldhash::{HashMap, HashSet};
 use smallvec::SmallVec;
 
 use super::endings::Ending;
-use super::graph::Walker;
+use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
+
+/// Convex hulls are tried once a configuration has this many zones, and whenever the work has doubled.
+const HULLS_FROM: usize = 64;
+/// The most hulls of one attempt, for each expanded node.
+const HULLS_PER_NODE: usize = 16;
+
+/// A configuration, a zone, and the index of the parent.
+type Expanded = (u32, u32, Option<usize>);
 
 /// Each field has zones by configuration.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
-    unsettled: foldhash::HashMap<u32, Vec<u32>>,
+    unsettled: HashMap<u32, Vec<u32>>,
 }
 
 impl Reachability {
@@ -28,9 +37,9 @@ impl Reachability {
         root: Node,
         novelty: usize,
     ) -> Result<bool, Ending> {
-        // Each expanded node has its configuration, its zone and the index of its parent.
-        let (mut expanded, mut edges) = (Vec::<(u32, u32, Option<usize>)>::new(), Vec::new());
+        let (mut expanded, mut edges) = (Vec::<Expanded>::new(), Vec::new());
         let (mut queue, mut first) = (VecDeque::new(), Some((root, None, novelty)));
+        let mut next_hulls = HULLS_FROM;
         let mut last = loop {
             let Some((node, parent, mut novelty)) = first.take().or_else(|| queue.pop_front())
             else {
@@ -74,6 +83,13 @@ impl Reachability {
                     false => queue.push_back((edge.to, own, novelty)),
                 }
             }
+            if expanded.len() >= next_hulls && self.settled[configuration as usize].len() >= HULLS_FROM {
+                next_hulls = 2 * expanded.len();
+                let open = queue.iter().filter_map(|it| walker.graph.parts(it.0).ok()).collect();
+                if self.settles_by_hulls(walker, &expanded, open)? {
+                    return Ok(true);
+                }
+            }
         };
         (expanded.iter()).for_each(|it| _ = self.settled[it.0 as usize].pop());
         while let Some((configuration, zone, parent)) = last.map(|it| expanded[it]) {
@@ -81,5 +97,44 @@ impl Reachability {
             last = parent;
         }
         Ok(false)
+    }
+
+    /// Follows the `open` nodes with one convex hull for each configuration and set of timers. Hulls
+    /// only add runs. The nodes are therefore settled if each timeout of a hull is one that has been
+    /// `expanded`, and has left the goal true.
+    fn settles_by_hulls(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        expanded: &[Expanded],
+        mut open: VecDeque<(u32, u32, bool)>,
+    ) -> Result<bool, Ending> {
+        // The nodes of hulls may be in no run, so they must not become parents in the real graph.
+        let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
+        let mut walker = Walker { graph, ..walker.borrowed() };
+        let timeouts = |walker: &Walker<'_, '_>, configuration: u32, zone: u32| {
+            let zone = walker.shared.zones.get(zone);
+            (0..zone.shape.len()).filter_map(move |it| zone.can_fire(it).then(|| (configuration, zone.shape.clone(), it)))
+        };
+        let known = HashSet::from_iter(expanded.iter().flat_map(|it| timeouts(&walker, it.0, it.1)));
+        let (mut hulls, mut edges) = (HashMap::default(), Vec::new());
+        let mut budget = 0..HULLS_PER_NODE * expanded.len();
+        while let Some((configuration, zone, is_open)) = open.pop_front() {
+            let zones = &mut walker.shared.zones;
+            let key = (configuration, zones.get(zone).shape.clone());
+            let mut covering = hulls.get(&key).into_iter().chain(&*at(&mut self.settled, configuration));
+            if !is_open && covering.any(|it| zones.includes(*it, zone)) {
+                continue;
+            }
+            let hull = *hulls.entry(key).and_modify(|it| *it = zones.hull(*it, zone)).or_insert(zone);
+            let node = walker.graph.root(configuration, hull);
+            let is_known = timeouts(&walker, configuration, hull).all(|it| known.contains(&it));
+            if is_open || walker.is_due(node) || !is_known || budget.next().is_none() {
+                return Ok(false);
+            }
+            walker.expand(node, &mut edges)?;
+            open.extend(edges.drain(..).filter_map(|it| walker.graph.parts(it.to).ok()));
+        }
+        (hulls.into_iter()).for_each(|(key, hull)| self.settled[key.0 as usize].push(hull));
+        Ok(true)
     }
 }
