@@ -8,14 +8,13 @@
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::Duration;
 
 use noraft::{Action, ClusterConfig, Log, LogEntry, LogPosition, Message, Node, NodeId, Term};
 use quorate_checker::stateright::actor::{
     Actor, ActorModel, Envelope, Id, LossyNetwork, Network, Out,
 };
-use quorate_checker::{Keyed, Liveness, ModelCheck, PartialSynchrony, Running};
+use quorate_checker::{Invariant, Keyed, Liveness, ModelCheck, PartialSynchrony, Running};
 
 const USAGE: &str = "Usage: check-noraft fixed|removal SERVERS TERMS [COMMAND] [OPTIONS]";
 
@@ -174,9 +173,14 @@ fn has_command(node: &Node) -> bool {
 
 // Step 3: state the properties.
 
-fn all_pairs(states: &[Arc<State>], holds: impl Fn(&Node, &Node) -> bool) -> bool {
-    let mut firsts = states.iter();
-    firsts.all(|a| states.iter().all(|b| holds(&a.0, &b.0)))
+fn all_pairs(
+    holds: fn(&Node, &Node) -> bool,
+) -> impl Fn(Invariant<State, ()>) -> Invariant<State, ()> {
+    move |it| it.each_pair(State::clone, move |a, b| holds(&a.0, &b.0))
+}
+
+fn has_committed_request(state: &State) -> bool {
+    committed(&state.0).any(|(_, entry)| entry == LogEntry::Command || removes_founder(&entry))
 }
 
 /// The entries that the node knows to be committed.
@@ -250,21 +254,25 @@ fn check(
     quorate_checker::actors(model)
         .name("noraft")
         .actor_names(names.chain(["client".to_owned()]))
-        .always("Election Safety", |states, _| {
-            all_pairs(states, election_safety)
-        })
-        .always("Leader Completeness", |states, _| {
-            all_pairs(states, leader_completeness)
-        })
-        .always("State Machine Safety", |states, _| {
-            all_pairs(states, state_machine_safety)
-        })
-        .sometimes("the request is committed", |states, _| {
-            let mut entries = states.iter().flat_map(|state| committed(&state.0));
-            entries.any(|(_, entry)| entry == LogEntry::Command || removes_founder(&entry))
+        .invariant("Election Safety", all_pairs(election_safety))
+        .invariant("Leader Completeness", all_pairs(leader_completeness))
+        .invariant("State Machine Safety", all_pairs(state_machine_safety))
+        .witness("the request is committed", |it| {
+            it.some_actor(has_committed_request, |has, ()| *has)
         })
         .partial_synchrony()
         .bound(move |state| state.0.current_term().get() <= terms)
+        // For `--rounds`. Later terms observe the log, and the properties also read the rest of this key.
+        .rounds(
+            |state| state.0.current_term().get(),
+            |state| {
+                (
+                    state.0.log().clone(),
+                    state.0.commit_index(),
+                    state.0.role().is_leader(),
+                )
+            },
+        )
         .postpone("heartbeats", |timer| *timer == Timer::Heartbeat)
         // A removed server may never learn of its removal, and would then depose every leader. We
         // assume that the operator stops it once the removal is committed.

@@ -154,8 +154,11 @@ fn the_smallest_sizes_pass() {
 }
 
 #[test]
-fn each_property_that_holds_is_violated_by_a_mutant_at_the_default_size() {
+fn each_property_that_holds_is_violated_by_a_mutant_at_a_size_of_the_summary() {
     for model in Model::all() {
+        let larger = model.larger().into_iter().map(|it| it.1);
+        let detecting = model.mutant_sizes().into_iter().map(|it| it.1);
+        assert_eq!(BTreeSet::from_iter(larger.chain([""])), detecting.collect());
         let mut broken = BTreeSet::new();
         for mutant in model.mutants() {
             let (status, report) = report(&format!(
@@ -230,25 +233,13 @@ fn the_full_search_gives_the_same_verdicts() {
 }
 
 #[test]
-#[ignore = "slow: .ci/nightly runs it"]
+#[ignore = "slow: .ci/run runs it"]
 fn the_readme_has_the_output_of_the_default_run() {
     let readme = include_str!("../../README.md");
     let (_, output) = readme.split_once("```text\n").unwrap();
     let printed = String::from_utf8(crate::command("").output().unwrap().stdout).unwrap();
-    // The README omits scopes, witnesses, counts, symmetry and bounds. An indented line continues an item.
-    let mut is_shown = true;
-    let printed = printed.lines().filter(|line| {
-        if !line.starts_with("    ") {
-            let omitted = [
-                "  ✓ witness",
-                "  search",
-                "  symmetry",
-                "  assumption  the bound",
-            ];
-            is_shown = !omitted.iter().any(|it| line.starts_with(it));
-        }
-        is_shown && line.trim() != "before and after stabilisation"
-    });
+    let printed = printed.lines();
+    assert!(printed.clone().count() <= 40);
     let output = output.lines().take_while(|line| *line != "```");
     assert_eq!(Vec::from_iter(printed), Vec::from_iter(output));
 }
@@ -328,4 +319,21 @@ fn a_history_names_its_servers() {
         text.contains("(1, server ") && !text.contains("Id("),
         "{text}"
     );
+}
+
+#[test]
+fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
+    let (status, text) = run("check raft --mutant figure-8 --terms 3");
+    assert!(
+        status == 0 && text.contains("3 terms, 0 commands, one entry"),
+        "{text}"
+    );
+    assert!(text.contains("finished up to round 3"), "{text}");
+}
+
+#[test]
+fn rounds_find_a_bug_that_needs_a_message_of_another_round_and_refuse_one_of_liveness() {
+    assert_eq!(run("check raft --rounds --mutant counts-old-votes").0, 1);
+    let (status, text) = run("check raft --rounds --mutant needs-all-servers");
+    assert!(status == 2 && text.contains("omit --rounds"), "{text}");
 }

@@ -20,6 +20,7 @@ mod paxos;
 mod pitfalls;
 mod program;
 mod restrictions;
+mod rounds;
 mod same_search;
 mod scopes;
 mod scripted;

@@ -66,3 +66,11 @@ fn invalid_arguments_are_a_usage_error() {
         assert_contains(&report(arguments, 2), &["Usage: check-noraft"]);
     }
 }
+
+#[test]
+fn noraft_is_safe_by_rounds() {
+    assert_contains(
+        &report(&["fixed", "3", "2", "check", "--rounds"], 0),
+        &["finished up to round 2", "not checked"],
+    );
+}

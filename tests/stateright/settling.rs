@@ -831,12 +831,20 @@ fn a_counter_that_ends_after_205_timeouts_reaches_its_goal() {
 
 #[test]
 fn a_merged_search_that_a_limit_stops_names_the_invariants_that_it_suspects() {
-    let below =
-        |most| Condition::always(move |_, state: &State| value(&state.processes[0]) < Some(most));
+    use std::sync::atomic::{AtomicBool, Ordering};
+    static STOPS: AtomicBool = AtomicBool::new(false);
+    let below = |most| {
+        Condition::always(move |_, state: &State| {
+            STOPS.fetch_or(has(state, 0, 20), Ordering::Relaxed);
+            value(&state.processes[0]) < Some(most)
+        })
+    };
     let case = Case::new(&[0], &[(0, ANY, TICK, &[Increment])])
         .with("low", below(2))
         .with("high", below(60_000));
-    let report = case.check_with(&settings(Search::Merging).with_states_max(20));
+    let mut settings = settings(Search::Merging);
+    settings.options.interrupt = Some(&STOPS);
+    let report = case.check_with(&settings);
     let is_suspected = |name| {
         property(&report, name)
             .reason
@@ -853,7 +861,10 @@ fn a_merged_search_that_a_limit_stops_names_the_invariants_that_it_suspects() {
 #[test]
 fn a_step_property_says_that_it_is_checked_only_before_stabilisation() {
     let case = pair(&[(0, 0, TICK, &[Become(1)])], keeps(0, 1));
-    let report = from_tuples(&case.with("steps", Condition::every_step(|_, _, _, _| true)));
+    let report = from_tuples(&case.with(
+        "steps",
+        quorate_system::scoped::process_steps(All, |_, _, _| true),
+    ));
     assert_eq!(
         property(&report, "steps").reason,
         ["Checked only before stabilisation."]

@@ -309,8 +309,7 @@ fn an_unknown_or_repeated_interchangeable_actor_is_refused() {
 }
 
 /// A message causes only higher ones, so every exchange ends.
-fn random_check(seed: u64) -> Check {
-    let mut random = fastrand::Rng::with_seed(seed);
+fn random_rules(random: &mut fastrand::Rng) -> BTreeMap<(u8, On), Vec<Do>> {
     let mut rules = BTreeMap::new();
     for (level, on) in iproduct!(0..3, [On::Timer(0), On::Message(0), On::Message(1)]) {
         let (least, is_timeout) = (random.u32(1..4), on == On::Timer(0));
@@ -329,16 +328,12 @@ fn random_check(seed: u64) -> Check {
         rules.insert((level, on), does.map(|it| it.1).collect());
     }
     rules.insert((0, On::Start), vec![Do::Set(1, 3)]);
-    let (count, level) = (2 + usize::from(seed.is_multiple_of(4)), random.u8(2..5));
-    let sum = |running: &Running<'_, Peer>| running.iter().map(|it| it.1.0).sum::<u8>();
-    let mut liveness = Liveness::eventually_always(GOAL, move |running| sum(running) >= level);
-    if random.bool() {
-        liveness = liveness.tolerating(1, 0..count);
-    }
-    if random.bool() {
-        liveness = liveness.with_client(milliseconds(3), (0..count).map(request));
-    }
-    let check = actors(peers(count, rules))
+    rules
+}
+
+fn with_properties(model: Peers) -> ModelCheck<Peers> {
+    let count = model.actors.len();
+    actors(model)
         .always("somebody is not told", move |_, told| told.len() < count)
         .invariant("levels are close", |it| {
             it.each_pair(|own| own.0, |one, other| *one < other + 2)
@@ -352,7 +347,30 @@ fn random_check(seed: u64) -> Check {
         .every_change("levels rise", |before, after| before.0 <= after.0)
         .sometimes("two remember one", |all, _| {
             !all.iter().filter_map(|it| it.1).all_unique()
-        });
+        })
+}
+
+fn random_safety(seed: u64) -> Check {
+    let model = peers(3, random_rules(&mut fastrand::Rng::with_seed(seed))).max_crashes(0);
+    with_properties(model)
+        .stop_early(false)
+        .partial_synchrony()
+        .interchangeable(0..3)
+}
+
+fn random_check(seed: u64) -> Check {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let rules = random_rules(&mut random);
+    let (count, level) = (2 + usize::from(seed.is_multiple_of(4)), random.u8(2..5));
+    let sum = |running: &Running<'_, Peer>| running.iter().map(|it| it.1.0).sum::<u8>();
+    let mut liveness = Liveness::eventually_always(GOAL, move |running| sum(running) >= level);
+    if random.bool() {
+        liveness = liveness.tolerating(1, 0..count);
+    }
+    if random.bool() {
+        liveness = liveness.with_client(milliseconds(3), (0..count).map(request));
+    }
+    let check = with_properties(peers(count, rules));
     let check = check.stop_early(false).partial_synchrony().with_durations();
     let check = check.interchangeable(0..count).liveness(liveness);
     match random.bool() || count > 2 {
@@ -494,9 +512,77 @@ fn an_invariant_about_the_crash_of_one_interchangeable_actor_is_violated_for_eac
         !it.crashed[ACTOR] || it.actor_states[ACTOR].0 <= it.actor_states[1 - ACTOR].0
     }
     for holds in [is_safe::<0>, is_safe::<1>] {
-        let rules = [((0, On::Start), vec![Do::Set(1, 1)]), ((0, On::Timer(0)), vec![Do::Become(1)])];
+        let rules = [
+            ((0, On::Start), vec![Do::Set(1, 1)]),
+            ((0, On::Timer(0)), vec![Do::Become(1)]),
+        ];
         let model = peers(2, rules.into()).property(stateright::Expectation::Always, GOAL, holds);
-        let report = actors(model).ignore_network().partial_synchrony().interchangeable(0..2).check();
+        let report = actors(model)
+            .ignore_network()
+            .partial_synchrony()
+            .interchangeable(0..2)
+            .check();
         assert_eq!(property(&report, GOAL).holds, Some(false));
     }
+}
+
+#[test]
+fn a_round_or_a_key_that_prefers_an_actor_refutes_the_symmetry() {
+    let follows_first = |own: &State| own.1 == Some(0.into());
+    let check = actors(recruiting().max_crashes(0)).invariant(GOAL, |it| it.history(|_| true));
+    let check = check.partial_synchrony().interchangeable(0..3);
+    for (check, note) in [
+        (
+            check.clone().rounds(|own| own.0.into(), |own| own.1),
+            "6 permutations",
+        ),
+        (
+            check.clone().rounds(|own| own.0.into(), follows_first),
+            "different keys",
+        ),
+        (
+            check.rounds(move |own| follows_first(own).into(), |_| ()),
+            "different rounds",
+        ),
+    ] {
+        assert_contains(
+            &report_of(&check.by_rounds(), Search::Automatic)
+                .symmetry
+                .unwrap(),
+            &[note],
+        );
+    }
+}
+
+#[test]
+fn random_symmetric_models_have_no_wrong_verdict_by_rounds() {
+    let reports = (0..60).map(|seed| {
+        let check = || {
+            random_safety(seed).rounds(
+                |own| own.0.into(),
+                move |own| own.1.filter(|_| seed % 2 == 0),
+            )
+        };
+        let [exact, rounds] = [check().without_symmetry(), check().by_rounds()]
+            .map(|it| report_of(&it, Search::Automatic));
+        for (exact, own) in exact
+            .properties
+            .iter()
+            .zip(&rounds.properties)
+            .filter(|it| it.1.holds.is_some())
+        {
+            assert_eq!(
+                (own.name, own.holds),
+                (exact.name, exact.holds),
+                "seed {seed}"
+            );
+        }
+        rounds
+    });
+    assert!(
+        reports
+            .filter(|it| it.rounds.as_ref().unwrap().starts_with("finished"))
+            .count()
+            > 20
+    );
 }

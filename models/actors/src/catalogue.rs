@@ -4,7 +4,7 @@
 
 use std::net::SocketAddrV4;
 
-use clap::{Args, Command, Subcommand};
+use clap::{Args, Command, FromArgMatches, Subcommand};
 use itertools::Itertools;
 use quorate::protocol::Protocol;
 use quorate_checker::check::AnyModel;
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::mutants::{self, Code, Mutant};
 use crate::settings::LogSettings;
 use crate::spawn::Cluster;
-use crate::{multi_paxos, paxos, raft, two_phase_commit};
+use crate::{multi_paxos, paxos, raft, sizes, two_phase_commit};
 
 /// The name of these models among the instances of `cargo models`.
 pub const INSTANCE: &str = "actors";
@@ -38,7 +38,7 @@ pub enum Model {
 pub struct Flags<S: Args> {
     #[command(flatten)]
     size: S,
-    /// Plant a bug; `cargo actors mutants` lists them
+    /// Plant a bug, by default at a size that detects it; `cargo actors mutants` lists them
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
 }
@@ -81,12 +81,13 @@ impl Flags<multi_paxos::Size> {
     }
 }
 
-fn options(settings: LogSettings) -> &'static str {
-    if settings.deployed {
-        ", as deployed"
-    } else {
-        ""
-    }
+fn options(settings: LogSettings, early_timers: bool, single_entries: bool) -> String {
+    let all = [
+        (early_timers, ", early heartbeats"),
+        (single_entries, ", one entry in each message"),
+        (settings.deployed, ", as deployed"),
+    ];
+    all.iter().filter(|it| it.0).map(|it| it.1).collect()
 }
 
 fn counted(number: u8, noun: &str) -> String {
@@ -115,6 +116,53 @@ impl Model {
             Self::Raft(_) => (model.with_early_safety(true), " --early-safety"),
             _ => (model, ""),
         })
+    }
+
+    /// The same model at another size.
+    fn at(&self, flags: &str) -> Self {
+        let words = ["", self.names().command]
+            .into_iter()
+            .chain(flags.split_whitespace());
+        let matches = Self::augment_subcommands(Command::new("")).get_matches_from(words);
+        Self::from_arg_matches(&matches).expect("the flags are valid")
+    }
+
+    /// The further sizes of `cargo actors`, each with its flags and whether liveness is checked there.
+    pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
+        let all: &[&str] = match self {
+            Self::TwoPhaseCommit(_) => &[],
+            Self::Paxos(_) => &[sizes::THREE_PROPOSERS],
+            Self::Raft(_) => &[
+                sizes::FIVE_SERVERS,
+                sizes::FIVE_SERVERS_TWO_TERMS,
+                sizes::HEARTBEATS,
+                sizes::THREE_TERMS,
+                sizes::FOUR_TERMS,
+            ],
+            Self::MultiPaxos(_) => &[sizes::FIVE_BALLOTS],
+        };
+        all.iter()
+            .map(|it| {
+                (
+                    self.at(it).with_early_safety(true),
+                    *it,
+                    *it == sizes::FIVE_SERVERS,
+                )
+            })
+            .collect()
+    }
+
+    /// The name of each planted bug, with the flags of its size.
+    pub fn mutant_sizes(&self) -> Vec<(&'static str, &'static str)> {
+        fn of<P: Protocol, R: ?Sized>(all: &[Mutant<P, R>]) -> Vec<(&'static str, &'static str)> {
+            all.iter().map(|it| (it.name, it.size)).collect()
+        }
+        match self {
+            Self::TwoPhaseCommit(_) => of(&mutants::two_phase_commit()),
+            Self::Paxos(_) => of(&mutants::paxos()),
+            Self::Raft(_) => of(&mutants::raft()),
+            Self::MultiPaxos(_) => of(&mutants::multi_paxos()),
+        }
     }
 
     /// The same model, whose safety is checked only before stabilisation or also after it.
@@ -175,14 +223,14 @@ impl Model {
                 counted(size.servers, "server"),
                 counted(size.terms, "term"),
                 counted(size.commands, "command"),
-                options(size.settings),
+                options(size.settings, size.early_timers, size.single_entries),
             ),
             Self::MultiPaxos(flags @ Flags { size, .. }) => format!(
                 "{}, {}, {}{}",
                 counted(size.servers, "server"),
                 counted(size.ballots, "ballot"),
                 counted(size.commands, "command"),
-                options(flags.size().settings),
+                options(flags.size().settings, size.early_timers, false),
             ),
         }
     }

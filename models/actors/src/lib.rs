@@ -27,6 +27,7 @@ pub mod mutants;
 pub mod paxos;
 pub mod raft;
 pub mod settings;
+mod sizes;
 pub mod spawn;
 pub mod two_phase_commit;
 

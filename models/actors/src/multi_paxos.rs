@@ -50,6 +50,10 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Check only safety, one ballot at a time, which reaches far larger sizes
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub rounds: bool,
     /// Check safety only before stabilisation
     #[arg(skip)]
     pub early_safety: bool,
@@ -156,6 +160,10 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         .resolution(size.settings.resolution())
         .bound(move |server| target_ballot(server, size) <= size.ballots.into())
         .spent(is_spent)
+        .rounds(
+            |server| server.promised,
+            |server| (server.log.clone(), server.commit),
+        )
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
                 .within(deadline(size))
@@ -175,6 +183,9 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
+    }
+    if size.rounds {
+        check = check.by_rounds();
     }
     match size.early_timers {
         true => check,

@@ -51,6 +51,14 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
+    /// Send one entry in each message
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub single_entries: bool,
+    /// Check only safety, one term at a time, which reaches far larger sizes
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub rounds: bool,
     /// Check safety only before stabilisation
     #[arg(skip)]
     pub early_safety: bool,
@@ -110,7 +118,11 @@ pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, 
     // A slot that is never freed then blocks the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
-        message_bytes_max: crate::spawn::MESSAGE_BYTES_MAX,
+        message_bytes_max: if size.single_entries {
+            1
+        } else {
+            crate::spawn::MESSAGE_BYTES_MAX
+        },
         ..Limits::default()
     };
     let mut protocol =
@@ -167,6 +179,8 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .resolution(size.settings.resolution())
         .bound(move |server| target_term(server) <= size.terms.into())
         .spent(is_spent)
+        .rounds(|server| server.term, |server| (log(server), server.commit))
+        .history_key(|history| history.committed.clone())
         .liveness(
             Liveness::eventually_always("all running servers commit one leader's log", is_settled)
                 .within(deadline(size))
@@ -195,6 +209,9 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
+    }
+    if size.rounds {
+        check = check.by_rounds();
     }
     match size.early_timers {
         true => check,

@@ -30,6 +30,18 @@ struct Line<'a> {
     worst_cases: &'a [WorstCase],
     restrictions: &'a [String],
     symmetry: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rounds: Option<&'a str>,
+}
+
+pub fn print_json(report: &Report) {
+    json(&Line {
+        check: &report.check,
+        worst_cases: &report.worst_cases,
+        restrictions: &report.restrictions,
+        symmetry: report.symmetry.as_deref(),
+        rounds: report.rounds.as_deref(),
+    });
 }
 
 /// The flags of the search.
@@ -89,6 +101,11 @@ impl Search {
     /// The model with the selected scope of safety.
     pub fn scoped(&self, model: &Model) -> Model {
         model.clone().with_early_safety(self.early_safety)
+    }
+
+    /// Whether a flag asks for a search or for details that the summary does not have.
+    pub fn is_special(&self) -> bool {
+        self.selects() || self.worst_run || self.engine != Engine::Quorate || self.search == "full"
     }
 
     fn selects(&self) -> bool {
@@ -156,12 +173,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
         has_stopped |= report.stopped.is_some();
         outcome = outcome.max(report.outcome());
         match search.format {
-            Format::Json => json(&Line {
-                check: &report.check,
-                worst_cases: &report.worst_cases,
-                restrictions: &report.restrictions,
-                symmetry: report.symmetry.as_deref(),
-            }),
+            Format::Json => print_json(&report),
             Format::Table => {
                 print_report(model, &report, models.len() == 1);
                 report
@@ -172,21 +184,31 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
             }
         }
     }
+    Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
+}
+
+/// Prints the last lines of a run, and returns its outcome.
+pub fn conclude(
+    search: &Search,
+    assumptions: &str,
+    outcome: Outcome,
+    has_stopped: bool,
+) -> Outcome {
     if interrupt::is_set() {
         match search.format {
             Format::Table => paragraph(&interrupt::sentence()),
             Format::Json => eprintln!("{}", interrupt::sentence()),
         }
-        return Ok(interrupt::outcome());
+        return interrupt::outcome();
     }
     if search.format == Format::Table {
+        paragraph(assumptions);
         print_conclusion(search, outcome, has_stopped);
     }
-    Ok(outcome)
+    outcome
 }
 
 fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
-    paragraph(ASSUMPTIONS);
     match (search.safety, search.property.is_empty()) {
         (_, false) => paragraph("Only the selected properties were checked."),
         (true, true) => paragraph("Liveness was not checked."),
@@ -208,7 +230,7 @@ fn print_conclusion(search: &Search, outcome: Outcome, has_stopped: bool) {
     paragraph(&conclusion.to_string());
 }
 
-fn check(
+pub fn check(
     model: &Model,
     properties: Option<&[&'static str]>,
     search: &Search,
@@ -222,6 +244,18 @@ fn check(
     {
         return Err(format!(
             "Stateright's engines cannot check '{}': omit --engine",
+            mutant.breaks
+        ));
+    }
+    if let Some(mutant) = &mutant
+        && check
+            .exhibit(None)
+            .claims()
+            .iter()
+            .all(|it| it.name != mutant.breaks)
+    {
+        return Err(format!(
+            "rounds cannot check '{}': omit --rounds",
             mutant.breaks
         ));
     }
@@ -249,7 +283,7 @@ fn check(
     Ok(report)
 }
 
-fn kind(operator: &str) -> &'static str {
+pub fn kind(operator: &str) -> &'static str {
     match operator {
         "always" | "every step" => "safety",
         "sometimes" | "some step" => "witness",
@@ -271,11 +305,21 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
+/// Prints a text behind a label.
+pub fn item(label: &str, text: &str) {
+    let mut lines = lines(text);
+    paragraph(&format!(
+        "  {label:<11} {}",
+        lines.next().unwrap_or_default()
+    ));
+    lines.for_each(|line| detail(&line));
+}
+
 fn detail(text: &str) {
     lines(text).for_each(|line| paragraph(&format!("{:INDENT$}{line}", "")));
 }
 
-fn print_report(model: &Model, report: &Report, is_alone: bool) {
+pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     let has_failed = report.outcome() == Outcome::NotAsExpected;
     // The search stops at a violation, and the other verdicts would only distract from it.
     let is_shown =
@@ -312,7 +356,7 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
             .for_each(|line| paragraph(&format!("  {line}")));
     }
     if !report.unchecked.is_empty() {
-        paragraph(&format!("  not checked {}", report.unchecked.join("; ")));
+        item("not checked", &report.unchecked.join("; "));
     }
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
@@ -322,14 +366,8 @@ fn print_report(model: &Model, report: &Report, is_alone: bool) {
     if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
     }
-    if let Some(symmetry) = &report.symmetry {
-        let mut lines = lines(symmetry);
-        paragraph(&format!(
-            "  symmetry    {}",
-            lines.next().unwrap_or_default()
-        ));
-        lines.for_each(|line| detail(&line));
-    }
+    report.symmetry.iter().for_each(|it| item("symmetry", it));
+    report.rounds.iter().for_each(|it| item("rounds", it));
     paragraph(&format!("  search      {}", search_line(report)));
 }
 

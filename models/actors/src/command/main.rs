@@ -13,6 +13,7 @@ use quorate_checker::report::Outcome;
 
 mod check;
 mod spawn;
+mod summary;
 
 const WRONG_USAGE: u8 = 2;
 
@@ -31,7 +32,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Check one model, or all four (the default)
+    /// Check one model in detail, or all four at several sizes (the default)
     Check {
         #[command(subcommand)]
         model: Option<Model>,
@@ -122,12 +123,31 @@ fn unused_flags(command: &str) -> Vec<Arg> {
     unused.cloned().collect()
 }
 
+/// Lets each mutant of a model's subcommand change the defaults of the size.
+fn with_mutant_sizes(mut command: clap::Command) -> clap::Command {
+    let model = Model::all()
+        .into_iter()
+        .find(|it| it.names().command == command.get_name());
+    for (mutant, flags) in model.iter().flat_map(Model::mutant_sizes) {
+        for flag in flags.split_whitespace() {
+            let (long, value) = flag.split_once('=').unwrap_or((flag, "true"));
+            command = command.mut_args(|it| match it.get_long() == long.strip_prefix("--") {
+                true => it.default_value_if("mutant", mutant, value),
+                false => it,
+            });
+        }
+    }
+    command
+}
+
 /// The parser. The help of a command omits the flags that it does not use.
 fn parser() -> clap::Command {
     let root = Arguments::command().name(name()).bin_name(name());
     root.mut_subcommands(|command| {
         let unused = unused_flags(command.get_name());
-        command.args(unused.into_iter().map(|flag| flag.hide(true)))
+        command
+            .args(unused.into_iter().map(|flag| flag.hide(true)))
+            .mut_subcommands(with_mutant_sizes)
     })
 }
 
@@ -140,7 +160,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     let unused = unused_flags(command);
     let unused = unused.iter().map(|flag| flag.get_id().as_str());
     // These restrict only a search.
-    let bounds = ["terms", "ballots", "restarts", "early_timers"].into_iter();
+    let bounds = ["terms", "ballots", "restarts", "early_timers", "rounds"].into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {
         if flags.ids().any(|it| it == id)
             && flags.value_source(id) == Some(ValueSource::CommandLine)
@@ -174,11 +194,11 @@ fn main() -> ExitCode {
     note_unused_flags(&matches);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let outcome = match arguments.command {
-        None => check::run(&Model::all(), &arguments.search),
+        None => summary::run(&arguments.search),
         Some(Command::Check {
             model: None,
             search,
-        }) => check::run(&Model::all(), &search),
+        }) => summary::run(&search),
         Some(Command::Check {
             model: Some(model),
             search,

@@ -1,4 +1,4 @@
-//! Planted bugs, which show that each property can fail at the default size.
+//! Planted bugs, which show that each property can fail.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{Batch, Configuration, Entry, Index, Position, Purpose, Role, Term};
@@ -13,6 +13,7 @@ use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
+mod larger;
 mod timers;
 
 const DECIDES: &str = "a proposed value leads to a decision";
@@ -30,12 +31,15 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
     pub breaks: &'static str,
     /// Whether it needs the nodes' options. `--mutant` then implies `--deployed`.
     pub is_deployed: bool,
+    /// The flags of the size that detects it, which `--mutant` uses as defaults.
+    pub size: &'static str,
     /// The code with the bug.
     pub code: Code<P, R>,
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
-    fn with_rules(rules: &'static R) -> Self {
+    /// The nodes' code with your own rules.
+    pub fn with_rules(rules: &'static R) -> Self {
         Self {
             rules,
             tamper: |_, _| (),
@@ -75,12 +79,17 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
             summary,
             breaks,
             is_deployed: false,
+            size: "",
             code: self,
         }
     }
 }
 
 impl<P: Protocol, R: ?Sized> Mutant<P, R> {
+    fn at(self, size: &'static str) -> Self {
+        Self { size, ..self }
+    }
+
     fn deployed(mut self) -> Self {
         self.is_deployed = true;
         self
@@ -121,6 +130,8 @@ macro_rules! with_rule {
         Code::with_rules(&Changed as &dyn $rules)
     }};
 }
+
+use with_rule;
 
 /// A restart loses the disk.
 fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
@@ -244,6 +255,7 @@ pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
             "a quorum needs every acceptor",
         ),
     ];
+    all.extend(larger::paxos());
     all.extend(timers::paxos());
     all
 }
@@ -344,6 +356,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "a leader commits only the entries that every server has",
         ),
     ];
+    all.extend(larger::raft());
     all.extend(timers::raft());
     all
 }
@@ -417,6 +430,7 @@ pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
             "a new leader adopts a command that the client has not submitted yet",
         ),
     ];
+    all.extend(larger::multi_paxos());
     all.extend(timers::multi_paxos());
     all
 }

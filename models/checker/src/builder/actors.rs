@@ -235,6 +235,11 @@ where
                 model.interchangeable.clear();
                 model
             },
+            asynchronous: |model| {
+                let mut model = model.narrowed(false, false);
+                model.throughout.clear();
+                model
+            },
             explore_timed,
             orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
             has_durations: |model| model.durations.is_some(),

@@ -30,6 +30,10 @@ pub struct Flags {
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, default_missing_value = "true")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub worst_run: Option<bool>,
+    /// Check only safety, in the rounds that the program declares
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, default_missing_value = "true")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rounds: Option<bool>,
 }
 
 impl Flags {
@@ -39,6 +43,7 @@ impl Flags {
             symmetry: self.symmetry.or(defaults.symmetry),
             stop_early: self.stop_early.or(defaults.stop_early),
             trust_hash: self.trust_hash.or(defaults.trust_hash),
+            rounds: self.rounds.or(defaults.rounds),
             worst_run: self.worst_run.or(defaults.worst_run),
         }
     }

@@ -237,6 +237,7 @@ impl<M: Checkable> Check<M> {
             return;
         };
         report.note_subsumption(tuples, false);
+        report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
         // The model has replayed a run for every verdict, so none depends on the reduction.
         if report.stop == Some(Stop::Decided)

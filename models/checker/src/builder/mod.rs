@@ -25,6 +25,7 @@ mod actors;
 mod choices;
 mod deadlock;
 mod explanations;
+mod rounds;
 mod runner;
 mod settling;
 mod symmetry;

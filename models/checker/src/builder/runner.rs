@@ -21,7 +21,7 @@ use crate::reports::listed::MutantSummary;
 use crate::reports::report::{Engine, RunReport};
 use crate::reports::shown::AsTree;
 use crate::search::actors::{
-    DELIVERIES_END, Declined, Early, Facts, Reduced, Restrictions, Scopes,
+    DELIVERIES_END, Declined, Early, Facts, Reduced, Restrictions, RoundHints, Scopes,
 };
 use crate::search::model_stepper::{Representative, explore_model};
 use crate::search::{Search, Settings};
@@ -53,6 +53,7 @@ pub struct Check<M: Model> {
     /// The search from tuples, and what it may assume.
     pub reduce: Option<Reduce<M>>,
     pub scopes: Scopes,
+    pub round_hints: Option<RoundHints>,
     pub phases: Option<Phases<M>>,
     /// Whether a state has a step that counts as progress.
     pub progresses: fn(&M, &M::State) -> bool,
@@ -74,6 +75,8 @@ pub struct Phases<M: Model> {
     pub restrictions: fn(&M) -> Restrictions,
     pub has_symmetry: fn(&M) -> bool,
     pub without_symmetry: fn(&M) -> M,
+    /// The model without stabilisation.
+    pub asynchronous: fn(&M) -> M,
     pub explore_timed: ExploreTimed<M>,
     pub orders_links: fn(&M) -> bool,
     pub has_durations: fn(&M) -> bool,
@@ -123,6 +126,7 @@ impl<M: Checkable> Check<M> {
             explore: None,
             reduce: None,
             scopes: Scopes::default(),
+            round_hints: None,
             phases: None,
             progresses: deadlock::of_model,
         }
@@ -144,6 +148,9 @@ impl<M: Checkable> Check<M> {
                 "--worst-run needs durations: call `ModelCheck::with_durations` in the program"
                     .to_owned(),
             );
+        }
+        if flags.rounds == Some(true) && self.round_hints.is_none() {
+            return Err(super::rounds::NEEDS_HINTS.to_owned());
         }
         let mut check = self.clone();
         check.choices.flags = flags.or(self.choices.flags);
@@ -294,6 +301,21 @@ impl<M: Checkable> Check<M> {
 
 impl<M: Checkable> Runner for Check<M> {
     fn run(&self, request: &Request<'_>) -> Report {
+        if let Some(check) = self.in_rounds() {
+            let mut report = check.run(request);
+            let liveness = self
+                .properties
+                .iter()
+                .filter(|it| it.condition.is_liveness())
+                .map(|it| it.name);
+            report.check.unchecked.extend(liveness.filter(|it| {
+                request
+                    .settings
+                    .properties
+                    .is_none_or(|all| all.contains(it))
+            }));
+            return report;
+        }
         let settings = &self.choices.applied_to(&request.settings);
         let mut properties = self.properties.clone();
         properties.retain(|p| (settings.properties).is_none_or(|names| names.contains(&p.name)));
@@ -389,6 +411,9 @@ impl<M: Checkable> Runner for Check<M> {
     }
 
     fn open(&self, _: Option<&MutantSummary>) -> Exhibit {
+        if let Some(check) = self.in_rounds() {
+            return check.open(None);
+        }
         let (model, properties) = (Arc::clone(&self.model), self.properties.clone());
         let (fairness, mut check) = (self.assumptions(&properties), self.clone());
         // The Explorer has its own way to stop at a property.

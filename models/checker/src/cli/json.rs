@@ -68,6 +68,8 @@ struct Check<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     symmetry: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    rounds: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     timing: Option<&'a str>,
     #[serde(flatten)]
     seeds: Option<Seeds>,
@@ -116,6 +118,7 @@ fn titled<'a>(presentation: &Presentation, report: &'a Report, seeds: Option<See
         worst_cases: &report.worst_cases,
         restrictions: &report.restrictions,
         timing: report.timing,
+        rounds: report.rounds.as_deref(),
         symmetry: report.symmetry.as_deref(),
         seeds,
     }

@@ -77,7 +77,7 @@ pub(super) fn shortened(text: &str, width: usize) -> String {
 }
 
 /// A number with thousands separators.
-pub(super) fn count(number: usize) -> String {
+pub fn count(number: usize) -> String {
     HumanCount(number as u64).to_string()
 }
 

@@ -58,7 +58,7 @@ pub use output::tables;
 use plan::Plan;
 use session::Session;
 #[doc(hidden)]
-pub use {output::search_line, plan::named_by, progress::Watch};
+pub use {layout::count, output::search_line, plan::named_by, progress::Watch};
 
 const WRONG_USAGE: u8 = 2;
 

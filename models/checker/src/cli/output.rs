@@ -103,6 +103,7 @@ impl<'a> Printer<'a> {
             ));
         }
         report.timing.into_iter().for_each(paragraph);
+        (report.rounds.iter()).for_each(|it| paragraph(&format!("Rounds: {it}.")));
         (report.symmetry.iter()).for_each(|it| paragraph(&format!("Symmetry: {it}.")));
         self.fairness(std::slice::from_ref(report));
         self.findings(report, |_| true);

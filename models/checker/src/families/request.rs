@@ -92,6 +92,8 @@ pub struct Report {
     pub timing: Option<&'static str>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
+    /// How far a search by rounds has got, or why it was not used.
+    pub rounds: Option<String>,
     /// If the search stopped because its depth kept growing: a run, and the parts that grow.
     pub growth: Vec<String>,
     /// The length of the counterexample to the target.
@@ -116,6 +118,7 @@ impl Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            rounds: None,
             timing: None,
             growth: Vec::new(),
             steps: run.map(|run| run.steps.len()),
@@ -245,6 +248,7 @@ impl From<CheckReport> for Report {
             worst_cases: Vec::new(),
             restrictions: Vec::new(),
             symmetry: None,
+            rounds: None,
             timing: None,
             growth: Vec::new(),
             steps: None,

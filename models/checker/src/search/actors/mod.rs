@@ -6,6 +6,7 @@
 //! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
 //! | `asynchronous` | finds every tuple before stabilisation, by subsumption |
 //! | `stable` | searches the runs after stabilisation from each tuple |
+//! | `rounds` | checks only safety, one term or ballot at a time |
 //! | `verdicts` | replays each finding in the `model` |
 //! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
 //! | `full` | visits every state, if a condition of the reductions fails |
@@ -26,12 +27,13 @@ mod model;
 mod phases;
 mod plan;
 mod reduced;
+mod rounds;
 mod stable;
 mod verdicts;
 
 pub use full::{explore_actors, explore_timed};
 pub use model::renaming::{IdPermutation, Renaming};
-pub use model::scopes::{Clause, Invariant, Scopes, Witness};
+pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
 pub use model::types::{CheckableActor, History};
 pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,

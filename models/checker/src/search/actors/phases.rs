@@ -40,12 +40,12 @@ pub struct Searched {
 /// Receives the findings so far.
 pub type Publish<'a> = Option<&'a dyn Fn(Searched)>;
 
-struct Phases<'a> {
+struct Phases<'a, 'b> {
     plan: &'a Plan,
     settings: &'a Settings<'a>,
     monitor: Monitor<'a>,
     publish: Publish<'a>,
-    prefix: Prefix<'a>,
+    prefix: Prefix<'b>,
     stable: Searches,
     /// The number of tuples from which the second phase has started.
     visited: usize,
@@ -78,7 +78,7 @@ pub fn search(
         monitor: Monitor::start(settings),
         publish,
         stable: Searches::new(&cache, plan),
-        prefix: Prefix::new(cache, plan)?,
+        prefix: Prefix::new(cache, plan, None)?,
         visited: 0,
         witnessed: 0,
         complete: 0,
@@ -95,7 +95,7 @@ pub fn search(
     Ok(searched)
 }
 
-impl Phases<'_> {
+impl Phases<'_, '_> {
     fn run(&mut self) -> Result<End, Declined> {
         let mut next_batch = 0;
         loop {

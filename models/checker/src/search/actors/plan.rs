@@ -7,7 +7,7 @@ use super::Declined;
 use super::ids::Properties;
 use super::ids::table::Id;
 use super::ids::typed_model::TypedModel;
-use super::model::scopes::Scopes;
+use super::model::scopes::{RoundHints, Scopes};
 use super::model::span::Span;
 use super::model::types::{CheckableActor, History};
 use super::model::{DELIVERIES_END, PartialSynchrony};
@@ -87,6 +87,7 @@ pub struct Plan {
     pub safety_downs: Vec<Down>,
     /// If timers have durations: the model's liveness properties, and one without a goal or a client.
     pub goals: Vec<Goal>,
+    pub rounds: Option<RoundHints>,
 }
 
 pub fn mask(indexes: impl Iterator<Item = usize>) -> Mask {
@@ -243,6 +244,7 @@ impl Plan {
                 .map(|own| goal(model, typed, (own, bit(own) & ending != 0)))
                 .collect(),
             methods,
+            rounds: scopes.rounds.clone(),
         })
     }
 

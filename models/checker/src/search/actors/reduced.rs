@@ -99,7 +99,10 @@ fn search(
     let mut attempt = |mut cache: Cache| {
         check_symmetry(&mut cache, plan);
         cache.group.check()?;
-        conclude(phases::search(cache, plan, settings, publish)?)
+        conclude(match &plan.rounds {
+            Some(hints) => super::rounds::search(&cache, (plan, hints), settings, publish)?,
+            None => phases::search(cache, plan, settings, publish)?,
+        })
     };
     let symmetric = cache(sets);
     let group = Arc::clone(&symmetric.group);
@@ -114,6 +117,7 @@ fn search(
             };
             return Ok(Some(format!("{} permutations, {how}", group.order())));
         }
+        Err(why) if plan.rounds.is_some() && group.check().is_ok() => return Err(why),
         Err(why) => group.check().err().unwrap_or(why).0,
     };
     let note = format!("not used, because {why}");
@@ -130,12 +134,27 @@ fn search(
 ///
 /// If the model needs the full search, which also reports a panic with its run.
 pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
-    _: &Arc<PartialSynchrony<A, C, H>>,
+    _shared: &Arc<PartialSynchrony<A, C, H>>,
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
     settings: (&Settings<'_>, Early<'_, PartialSynchrony<A, C, H>>),
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
     let why = match reduce(parts, scopes, settings) {
+        Err(Declined(why)) if scopes.rounds.is_some() => {
+            eprintln!("note: rounds are not used, because {why}");
+            model.forget_marks();
+            let mut reduced = explore_tuples(
+                _shared,
+                parts,
+                &Scopes {
+                    rounds: None,
+                    ..scopes.clone()
+                },
+                settings,
+            )?;
+            reduced.facts.rounds = Some(format!("not used, because {why}"));
+            return Ok(reduced);
+        }
         Err(Declined(why)) if !model.spent.is_empty() => why,
         result => return result,
     };

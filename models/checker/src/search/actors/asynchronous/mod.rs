@@ -7,7 +7,7 @@
 //! | `conditions`, `obligations` | check the conditions of the reductions |
 //! | `runs` | rebuilds and shortens the run to a state |
 
-mod bits;
+pub mod bits;
 mod conditions;
 pub mod moves;
 pub mod obligations;

@@ -20,7 +20,11 @@ use crate::search::synchronous::{Mask, each};
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
+/// Estimates how far a tuple is from a wanted one.
+type Distance<'a> = Option<&'a mut dyn FnMut(&mut Cache, &[Id]) -> u16>;
+
 pub struct Prefix<'a> {
+    distance: Distance<'a>,
     plan: &'a Plan,
     pub steps: Steps,
     pub search: Subsumption,
@@ -37,12 +41,13 @@ pub struct Prefix<'a> {
 }
 
 impl<'a> Prefix<'a> {
-    pub fn new(mut cache: Cache, plan: &'a Plan) -> Result<Self, Declined> {
+    pub fn new(mut cache: Cache, plan: &'a Plan, distance: Distance<'a>) -> Result<Self, Declined> {
         let [tuple, envelopes] = <[&[Id]; 2]>::from(cache.model.initial()).map(<[Id]>::to_vec);
         let mut moves = Moves::new(locals(&tuple).len());
         moves.keeps_all = plan.is_declared;
         let mut prefix = Self {
             plan,
+            distance,
             search: Subsumption::new(&mut cache, moves, (&tuple, &envelopes)),
             steps: Steps::new(cache, plan.crashes_max > 0),
             obligations: Obligations::new(&plan.downs, plan.leads_to),
@@ -52,6 +57,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
+        // A guided search ends too early to verify that hint.
+        prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
         Ok(prefix)
@@ -114,6 +121,9 @@ impl<'a> Prefix<'a> {
     fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
         let (is_within, shown) = cache.judge((&tuple, &[]), &[], !self.witnessed);
+        if let Some(distance) = &mut self.distance {
+            self.search.set_distance(distance(cache, &tuple));
+        }
         let number = self.search.causes.len() as Number;
         self.firsts.push(is_within.then_some(number));
         match (is_within, self.plan.is_declared) {
@@ -149,8 +159,7 @@ impl<'a> Prefix<'a> {
                 .ok_or_else(|| Declined::new("`within_boundary` reads the network"));
         }
         let mut judge = |envelopes: &[Id], down: &[usize]| {
-            Some(cache.judge((tuple, envelopes), down, !self.witnessed))
-            .filter(|it| it.0)
+            Some(cache.judge((tuple, envelopes), down, !self.witnessed)).filter(|it| it.0)
         };
         let (alone, actors) = (judge(&[], &[]), locals(tuple).len());
         if judge(&envelopes, &[]) != alone {

@@ -17,6 +17,7 @@ pub struct Steps {
     pub all: Vec<Step>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
     histories: HashMap<(Id, StepId), Id>,
+    pub uses_spent: bool,
     pub spent: Spent,
     /// A delivery or a random choice that leaves the bounds.
     pub disabled: Option<Event>,
@@ -30,6 +31,7 @@ impl Steps {
             all: Vec::new(),
             known: HashMap::default(),
             histories: HashMap::default(),
+            uses_spent: true,
             spent: Spent::default(),
             disabled: None,
         }
@@ -108,6 +110,6 @@ impl Space for Steps {
     }
 
     fn forgets(&mut self, local: Id, envelope: Id) -> bool {
-        self.spent.contains(&self.cache, local, envelope)
+        self.uses_spent && self.spent.contains(&self.cache, local, envelope)
     }
 }

@@ -72,6 +72,8 @@ impl Parent {
 #[derive(Default)]
 pub struct Subsumption {
     pub moves: Moves,
+    /// Whether each tuple has one state, with the union of its messages. This may add tuples.
+    pub merges: bool,
     /// They form a group, and keep the first state.
     permutations: Permutations,
     pub tuples: Lists,
@@ -161,6 +163,12 @@ impl Subsumption {
         is_new
     }
 
+    /// Expands the candidate's tuple after those with a smaller distance.
+    pub fn set_distance(&mut self, distance: u16) {
+        let rank = &mut self.antichains[self.id as usize].rank;
+        *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
+    }
+
     #[inline]
     fn messages<'a>(words: &'a [u32], node: &Node) -> &'a [u32] {
         &words[node.start as usize..][..node.length as usize]
@@ -220,6 +228,16 @@ impl Subsumption {
     pub fn keep(&mut self, space: &mut dyn Space) -> Result<(), Declined> {
         if self.is_subsumed(space.cache()) {
             return Ok(());
+        }
+        if let Some((_, old)) = self.antichains[self.id as usize]
+            .states
+            .first()
+            .filter(|_| self.merges)
+        {
+            bits::insert_all(
+                &mut self.network,
+                Self::messages(&self.words, &self.nodes[*old as usize]),
+            );
         }
         self.image.clone_from(&self.network);
         if !self.moves.close(space, &self.tuple, &mut self.network) {

@@ -115,6 +115,10 @@ pub trait IdModel: Send {
     /// `None` if the model takes no step. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
     fn recorded(&mut self, history: Id, record: Record) -> Id;
+    /// Whether a record changes any history that has an id.
+    fn changes_some_history(&self, record: Record) -> bool;
+    /// By list of records and by history: the history that follows, if it has an id already.
+    fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
     /// A hash depends only on the value, whereas an id depends on the timing of threads.

@@ -6,7 +6,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 
 use super::model::Mark;
 use crate::search::distinct::lock;
@@ -18,6 +18,7 @@ pub mod lists;
 pub mod network;
 pub mod parts;
 mod properties;
+pub mod sets;
 pub mod spent;
 mod symmetry;
 pub mod table;
@@ -28,12 +29,18 @@ use group::{Group, IDENTITY};
 pub use id_model::{Event, Goals, IdModel, Input, Outcome, Part, Record, Tuple, locals};
 pub use properties::Properties;
 use properties::Views;
+use sets::Sets;
 use symmetry::Orbits;
 pub use symmetry::Permutations;
 use table::Id;
 
-/// By local state and input. `None` if the model takes no step.
-type Steps = HashMap<(Id, Input), Option<Arc<Outcome>>>;
+#[derive(Default)]
+struct Steps {
+    /// By local state and input. `None` if the model takes no step.
+    known: HashMap<(Id, Input), Option<Arc<Outcome>>>,
+    /// Most steps share their outcome with others.
+    outcomes: HashSet<Arc<Outcome>>,
+}
 
 /// The element with this index, which is added if it is missing.
 #[inline]
@@ -54,6 +61,7 @@ pub struct Cache {
     records: HashMap<(Id, Record), Id>,
     orbits: Orbits,
     views: Views,
+    sets: Sets,
 }
 
 impl Cache {
@@ -66,6 +74,7 @@ impl Cache {
             steps: Arc::default(),
             records: HashMap::default(),
             orbits: Orbits::default(),
+            sets: Sets::new(None),
         }
     }
 
@@ -78,24 +87,35 @@ impl Cache {
             steps: Arc::clone(&self.steps),
             records: HashMap::default(),
             orbits: self.orbits.fork(),
+            sets: Sets::new(Some(&self.sets)),
             views: Views::new(&self.properties, wanted),
         }
     }
 
     /// `None` if the model takes no step.
     pub fn step(&mut self, local: Id, input: Input) -> Option<Arc<Outcome>> {
-        let known = lock(&self.steps).get(&(local, input)).cloned();
+        let known = lock(&self.steps).known.get(&(local, input)).cloned();
         if let Some(known) = known {
-            self.model.update();
-            return known;
+            return known.inspect(|_| self.model.update());
         }
         let images = self.compared_steps(local, input);
         let own = images[0].1.clone();
-        lock(&self.steps).extend(images);
+        let Steps { known, outcomes } = &mut *lock(&self.steps);
+        let mut shared = |it: Arc<Outcome>| {
+            outcomes.get(&it).cloned().unwrap_or_else(|| {
+                outcomes.insert(Arc::clone(&it));
+                it
+            })
+        };
+        known.extend(
+            images
+                .into_iter()
+                .map(|(key, outcome)| (key, outcome.map(&mut shared))),
+        );
         own
     }
 
-    fn recorded(&mut self, history: Id, record: Record) -> Id {
+    pub fn recorded(&mut self, history: Id, record: Record) -> Id {
         if let Some(known) = self.records.get(&(history, record)) {
             return *known;
         }

@@ -34,6 +34,8 @@ pub struct Views {
     /// The clauses that have a view, and those of the history alone.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
+    /// The index of each [`Clause::Every`] in `of_actors`, with its property.
+    pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
     /// By local state: the id of its views, and its class.
     of_locals: Vec<[Option<Id>; 2]>,
@@ -55,8 +57,13 @@ impl Views {
         let of_states = clauses
             .filter(|it| !matches!(it.1, Clause::Step(_)))
             .cloned();
-        let (of_history, of_actors) = of_states.partition(|it| matches!(it.1, Clause::History(_)));
+        let (of_history, of_actors): (Vec<_>, Vec<_>) =
+            of_states.partition(|it| matches!(it.1, Clause::History(_)));
+        let of_all = of_actors
+            .iter()
+            .positions(|it| matches!(it.1, Clause::Every(_)));
         Self {
+            of_all: of_all.map(|at| (at, of_actors[at].0)).collect(),
             of_actors,
             of_history,
             values: Mirror::of(&Arc::default()),
@@ -127,7 +134,7 @@ impl Cache {
         *at(&mut self.views.of_locals, local)[1].insert(self.views.classes.intern(&images))
     }
 
-    fn shown_by_history(&mut self, history: Id) -> Mask {
+    pub(super) fn shown_by_history(&mut self, history: Id) -> Mask {
         at(&mut self.views.histories, history).unwrap_or_else(|| {
             let shown = self.invariantly(&|cache, by| {
                 let image = cache.image(Part::History, history, by);
@@ -139,20 +146,24 @@ impl Cache {
         })
     }
 
-    fn shown_by_actor(&mut self, key @ (class, history): (Class, Id)) -> Mask {
+    pub(super) fn evaluate_actor(&mut self, (class, history): (Class, Id)) -> Mask {
+        self.invariantly(&|cache, by| {
+            let image = cache.image(Part::History, history, by);
+            let (views, history) = (cache.views.of(class, by), cache.model.history(image));
+            shown(&cache.views.of_actors, |at, it| {
+                matches!(it, Clause::Actor(_, shows) if shows(views[at].as_any(), history))
+            })
+        })
+    }
+
+    fn shown_by_actor(&mut self, key: (Class, Id)) -> Mask {
         self.views.actors.get(&key).copied().unwrap_or_else(|| {
-            let shown = self.invariantly(&|cache, by| {
-                let image = cache.image(Part::History, history, by);
-                let (views, history) = (cache.views.of(class, by), cache.model.history(image));
-                shown(&cache.views.of_actors, |at, it| {
-                    matches!(it, Clause::Actor(_, shows) if shows(views[at].as_any(), history))
-                })
-            });
+            let shown = self.evaluate_actor(key);
             *self.views.actors.entry(key).or_insert(shown)
         })
     }
 
-    fn shown_by_pair(&mut self, one: Class, other: Class) -> Mask {
+    pub(super) fn shown_by_pair(&mut self, one: Class, other: Class) -> Mask {
         let key = (one.min(other), one.max(other));
         self.views.pairs.get(&key).copied().unwrap_or_else(|| {
             let shown = self.invariantly(&|Self { views, .. }, by| {
@@ -183,7 +194,7 @@ impl Cache {
         })
     }
 
-    fn satisfied(&mut self, key @ (class, clause): (Class, usize)) -> Mask {
+    pub(super) fn satisfied(&mut self, key @ (class, clause): (Class, usize)) -> Mask {
         self.views.satisfied.get(&key).copied().unwrap_or_else(|| {
             let shown = self.invariantly(&|Self { views, .. }, by| {
                 shown(&views.of_actors, |at, _| {
@@ -237,15 +248,28 @@ impl Cache {
     }
 
     /// [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
-    pub fn judge(&mut self, (tuple, envelopes): (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask) {
+    pub fn judge(
+        &mut self,
+        (tuple, envelopes): (&[Id], &[Id]),
+        down: &[usize],
+        open: Mask,
+    ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
         // Ignoring the boundary in an image only adds states.
         if open == 0 && own.0 {
             return own;
         }
-        for by in if own.0 { self.compared() } else { self.group.others() } {
-            let envelopes = Vec::from_iter(envelopes.iter().map(|it| self.image(Part::Envelope, *it, by)));
+        for by in if own.0 {
+            self.compared()
+        } else {
+            self.group.others()
+        } {
+            let envelopes = Vec::from_iter(
+                envelopes
+                    .iter()
+                    .map(|it| self.image(Part::Envelope, *it, by)),
+            );
             let down = Vec::from_iter(down.iter().map(|it| self.group.actor(*it, by)));
             let image = self.tuple_image(tuple, by);
             let theirs = self.model.judge((&image, &envelopes), &down, open);

@@ -16,6 +16,7 @@ use smallvec::SmallVec;
 use super::group::{IDENTITY, Permutation};
 use super::id_model::{Input, Outcome, Part, Tuple, locals};
 use super::network::{HISTORY, LOCALS, NONE};
+use super::sets::SET;
 use super::table::Id;
 use super::{Cache, at};
 use crate::search::actors::model::Mark;
@@ -38,8 +39,8 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// The images of the values that one thread has met.
 #[derive(Default)]
 pub struct Orbits {
-    /// By [`Part`] and id: the position of its orbit, and its permutation from the orbit's first value.
-    places: [Vec<Option<(u32, Permutation)>>; 4],
+    /// By [`table`] and id: the position of its orbit, and its permutation from the orbit's first value.
+    places: [Vec<Option<(u32, Permutation)>>; 8],
     /// Each with its hash.
     images: Vec<(Id, u64)>,
     /// All threads share them.
@@ -48,6 +49,12 @@ pub struct Orbits {
     tuples: usize,
     /// The timeouts whose images have this mark.
     pub noted: HashSet<(Mark, Input)>,
+}
+
+/// Each [`Part`] has one table for its values and one for its sets.
+#[inline]
+fn table(part: Part, id: Id) -> usize {
+    2 * part as usize + usize::from(id >= SET)
 }
 
 impl Orbits {
@@ -63,7 +70,7 @@ impl Cache {
     /// Closes a value under the generators. Two ways to one permutation must give the same image.
     #[cold]
     fn learn_orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
-        let (group, first) = (Arc::clone(&self.group), self.orbits.images.len() as u32);
+        let group = Arc::clone(&self.group);
         let (mut images, mut own) = (vec![None; group.order()], HashMap::default());
         for inner in group.all() {
             let value = *images[usize::from(inner)].get_or_insert(id);
@@ -72,8 +79,8 @@ impl Cache {
                     .entry((part, value, outer.number))
                     .or_insert_with_key(|key| {
                         let known = lock(&self.orbits.renamed).get(key).copied();
-                        (known.inspect(|_| self.model.update()))
-                            .unwrap_or_else(|| self.model.renamed(part, value, outer))
+                        (known.inspect(|_| self.update()))
+                            .unwrap_or_else(|| self.renamed(part, value, outer))
                     });
                 if *images[usize::from(group.product(outer.number, inner))].get_or_insert(image)
                     != image
@@ -81,10 +88,11 @@ impl Cache {
                     group.refute(|| "the renaming changes more than ids".to_owned());
                 }
             }
-            at(&mut self.orbits.places[part as usize], value).get_or_insert((first, inner));
-            self.orbits
-                .images
-                .push((value, self.model.hash(part, value)));
+        }
+        let first = self.orbits.images.len() as u32;
+        for (by, value) in group.all().zip(images.into_iter().flatten()) {
+            at(&mut self.orbits.places[table(part, id)], value & !SET).get_or_insert((first, by));
+            self.orbits.images.push((value, self.hash(part, value)));
         }
         lock(&self.orbits.renamed).extend(own);
         (first, IDENTITY)
@@ -93,8 +101,8 @@ impl Cache {
     /// A number for a value's orbit, and the value's permutation from the first of that orbit.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
-        let known = self.orbits.places[part as usize]
-            .get(id as usize)
+        let known = self.orbits.places[table(part, id)]
+            .get((id & !SET) as usize)
             .copied()
             .flatten();
         known.unwrap_or_else(|| self.learn_orbit(part, id))

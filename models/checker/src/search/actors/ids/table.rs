@@ -60,6 +60,10 @@ impl<T: Hash + PartialEq> Mirror<T> {
         id
     }
 
+    pub fn values(&self) -> impl Iterator<Item = &T> {
+        self.rows.iter().map(|it| &*it.1)
+    }
+
     #[inline]
     pub fn get(&self, id: Id) -> &T {
         &self.rows[id as usize].1

@@ -2,9 +2,11 @@
 
 use std::any::Any;
 use std::borrow::Cow;
-use std::hash::{Hash, Hasher};
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use foldhash::fast::RandomState;
+use hashbrown::HashTable;
 use itertools::Itertools;
 use stateright::Model;
 use stateright::actor::{
@@ -183,6 +185,17 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Some(next)
     }
 
+    /// The history after a record, if it differs.
+    fn changed(&self, before: &H, record: Record) -> Option<H> {
+        let model = &self.model.model;
+        let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);
+        let record = match record.is_received {
+            true => model.record_msg_in,
+            false => model.record_msg_out,
+        };
+        record(&model.cfg, before, Envelope { src, dst, msg }).filter(|it| it != before)
+    }
+
     fn timer(&self, timeout: Id) -> (actor::Id, &A::Timer) {
         match self.parts.actions.get(timeout) {
             ActorModelAction::Timeout(id, timer) => (*id, timer),
@@ -284,14 +297,46 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
     }
 
     fn recorded(&mut self, history: Id, record: Record) -> Id {
-        let (model, before) = (&self.model.model, self.parts.histories.get(history));
-        let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);
-        let record = match record.is_received {
-            true => model.record_msg_in,
-            false => model.record_msg_out,
-        };
-        let next = record(&model.cfg, before, Envelope { src, dst, msg }).filter(|it| it != before);
+        let next = self.changed(self.parts.histories.get(history), record);
         next.map_or(history, |it| self.parts.histories.intern(it))
+    }
+
+    fn changes_some_history(&self, record: Record) -> bool {
+        self.parts
+            .histories
+            .values()
+            .any(|it| self.changed(it, record).is_some())
+    }
+
+    fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>> {
+        let (all, hasher, mut ids) = (
+            &self.parts.histories,
+            RandomState::default(),
+            HashTable::new(),
+        );
+        for (id, history) in (0..).zip(all.values()) {
+            ids.insert_unique(hasher.hash_one(history), id, |id| {
+                hasher.hash_one(all.get(*id))
+            });
+        }
+        let after = |records: &[Record], (id, first): (Id, &H)| {
+            let last = records.iter().fold(None, |last, it| {
+                self.changed(last.as_ref().unwrap_or(first), *it).or(last)
+            });
+            last.map_or(Some(id), |last| {
+                ids.find(hasher.hash_one(&last), |id| *all.get(*id) == last)
+                    .copied()
+            })
+        };
+        lists
+            .iter()
+            .map(|records| {
+                (0..)
+                    .zip(all.values())
+                    .map(|it| after(records, it))
+                    .collect()
+            })
+            .collect()
     }
 
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id {

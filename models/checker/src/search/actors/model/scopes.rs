@@ -178,6 +178,16 @@ impl<S, H> Debug for Witness<S, H> {
     }
 }
 
+pub type Round = u64;
+
+/// See [`ModelCheck::rounds`](crate::ModelCheck::rounds).
+#[derive(Clone)]
+pub struct RoundHints {
+    pub round: Reader<Round>,
+    pub key: Reader<ErasedState>,
+    pub history_key: Reader<ErasedState>,
+}
+
 /// What is known about the properties of an `ActorModel`.
 #[derive(Clone, Default)]
 pub struct Scopes {
@@ -189,6 +199,8 @@ pub struct Scopes {
     pub is_declared: bool,
     /// The exceptions to that declaration.
     pub reads_network: Vec<&'static str>,
+    /// `Some` if the search goes by rounds.
+    pub rounds: Option<RoundHints>,
 }
 
 impl Scopes {

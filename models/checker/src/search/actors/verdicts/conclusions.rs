@@ -42,6 +42,8 @@ pub struct Facts {
     pub tuples: Option<usize>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
+    /// How far the search by rounds has got, or why it was not used.
+    pub rounds: Option<String>,
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,

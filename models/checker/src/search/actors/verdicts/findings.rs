@@ -15,6 +15,7 @@ pub type TimedEvent = (Option<Ticks>, Event);
 pub type Origin = (Number, usize);
 
 /// A run on ids.
+#[derive(Clone)]
 pub struct Script {
     pub prefix: Vec<Event>,
     pub stable: Option<Stabilised>,
@@ -43,6 +44,7 @@ pub enum Method {
 }
 
 /// The result for a property, with runs of the type `R`.
+#[derive(Clone)]
 pub enum Finding<R> {
     /// The search has not got far enough.
     Unknown,
@@ -57,6 +59,7 @@ pub enum Finding<R> {
 }
 
 /// The longest wait for a goal.
+#[derive(Clone)]
 pub enum Within<R> {
     /// `MAX` if there is no limit.
     Timeouts(u16),

@@ -83,9 +83,14 @@ impl Reachability {
                     false => queue.push_back((edge.to, own, novelty)),
                 }
             }
-            if expanded.len() >= next_hulls && self.settled[configuration as usize].len() >= HULLS_FROM {
+            if expanded.len() >= next_hulls
+                && self.settled[configuration as usize].len() >= HULLS_FROM
+            {
                 next_hulls = 2 * expanded.len();
-                let open = queue.iter().filter_map(|it| walker.graph.parts(it.0).ok()).collect();
+                let open = queue
+                    .iter()
+                    .filter_map(|it| walker.graph.parts(it.0).ok())
+                    .collect();
                 if self.settles_by_hulls(walker, &expanded, open)? {
                     return Ok(true);
                 }
@@ -110,29 +115,46 @@ impl Reachability {
     ) -> Result<bool, Ending> {
         // The nodes of hulls may be in no run, so they must not become parents in the real graph.
         let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
-        let mut walker = Walker { graph, ..walker.borrowed() };
+        let mut walker = Walker {
+            graph,
+            ..walker.borrowed()
+        };
         let timeouts = |walker: &Walker<'_, '_>, configuration: u32, zone: u32| {
             let zone = walker.shared.zones.get(zone);
-            (0..zone.shape.len()).filter_map(move |it| zone.can_fire(it).then(|| (configuration, zone.shape.clone(), it)))
+            let shape = zone.shape.clone();
+            (0..shape.len())
+                .filter(move |it| zone.can_fire(*it))
+                .map(move |it| (configuration, shape.clone(), it))
         };
-        let known = HashSet::from_iter(expanded.iter().flat_map(|it| timeouts(&walker, it.0, it.1)));
+        let known =
+            HashSet::from_iter(expanded.iter().flat_map(|it| timeouts(&walker, it.0, it.1)));
         let (mut hulls, mut edges) = (HashMap::default(), Vec::new());
         let mut budget = 0..HULLS_PER_NODE * expanded.len();
         while let Some((configuration, zone, is_open)) = open.pop_front() {
             let zones = &mut walker.shared.zones;
             let key = (configuration, zones.get(zone).shape.clone());
-            let mut covering = hulls.get(&key).into_iter().chain(&*at(&mut self.settled, configuration));
+            let mut covering = hulls
+                .get(&key)
+                .into_iter()
+                .chain(&*at(&mut self.settled, configuration));
             if !is_open && covering.any(|it| zones.includes(*it, zone)) {
                 continue;
             }
-            let hull = *hulls.entry(key).and_modify(|it| *it = zones.hull(*it, zone)).or_insert(zone);
+            let hull = *hulls
+                .entry(key)
+                .and_modify(|it| *it = zones.hull(*it, zone))
+                .or_insert(zone);
             let node = walker.graph.root(configuration, hull);
             let is_known = timeouts(&walker, configuration, hull).all(|it| known.contains(&it));
             if is_open || walker.is_due(node) || !is_known || budget.next().is_none() {
                 return Ok(false);
             }
             walker.expand(node, &mut edges)?;
-            open.extend(edges.drain(..).filter_map(|it| walker.graph.parts(it.to).ok()));
+            open.extend(
+                edges
+                    .drain(..)
+                    .filter_map(|it| walker.graph.parts(it.to).ok()),
+            );
         }
         (hulls.into_iter()).for_each(|(key, hull)| self.settled[key.0 as usize].push(hull));
         Ok(true)

@@ -178,7 +178,12 @@ impl Zones {
     /// The least zone that includes two zones with the same timers. Its times count from the present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
-        let bounds = Vec::from_iter(one.bounds.iter().zip(&other.bounds).map(|it| *it.0.max(it.1)));
+        let bounds = Vec::from_iter(
+            one.bounds
+                .iter()
+                .zip(&other.bounds)
+                .map(|it| *it.0.max(it.1)),
+        );
         let hull = Zone {
             shape: Arc::clone(&one.shape),
             latest: bounds.iter().step_by(one.latest.len()).copied().collect(),

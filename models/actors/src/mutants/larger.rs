@@ -1,0 +1,131 @@
+//! Classic safety bugs, most of which need more than the default size.
+
+use quorate::protocol::{Input, ProcessId, ProcessSet};
+use quorate::raft::{Configuration, Index, Position, Purpose, Role, Term};
+use quorate::{multi_paxos, paxos, raft};
+
+use super::{Code, Mutant, with_rule};
+use crate::multi_paxos::MultiPaxos;
+use crate::paxos::Paxos;
+use crate::raft::Raft;
+use crate::sizes;
+
+pub fn paxos() -> Vec<Mutant<Paxos, dyn paxos::Rules>> {
+    use paxos::Ballot;
+    vec![
+        with_rule!(
+            paxos::Rules,
+            fn adopts(&self, held: Option<Ballot>, offered: Ballot, _: usize) -> bool {
+                held.is_none_or(|held| offered < held)
+            }
+        )
+        .named(
+            "adopts-the-lowest-vote",
+            "agreement",
+            "a proposer adopts the vote of the lowest ballot",
+        )
+        .at(sizes::THREE_PROPOSERS),
+    ]
+}
+
+pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
+    vec![
+        with_rule!(
+            raft::Rules,
+            fn commits(&self, _: Term, _: Term) -> bool {
+                true
+            }
+        )
+        .named(
+            "figure-8",
+            "Leader Completeness",
+            "a leader commits an entry of an earlier term by counting its replicas",
+        )
+        .at(sizes::FOUR_TERMS),
+        // The votes are a set, so a repeated vote is entered for a server that has not voted.
+        Code::<Raft, _>::tampering(|server, input| {
+            if let Input::Receive {
+                from,
+                message: raft::Message::Vote { .. },
+            } = input
+                && let Role::Candidate { votes } = server.role
+                && votes.contains(*from)
+            {
+                *from = (0..)
+                    .map(ProcessId)
+                    .find(|it| !votes.contains(*it))
+                    .expect("it has no majority");
+            }
+        })
+        .named(
+            "counts-a-vote-twice",
+            "Election Safety",
+            "a candidate counts a duplicated vote again",
+        )
+        .at(sizes::FIVE_SERVERS),
+        with_rule!(
+            raft::Rules,
+            fn counts_vote(&self, _: Term, _: Term, granted: bool) -> bool {
+                granted
+            }
+        )
+        .named(
+            "counts-old-votes",
+            "Election Safety",
+            "a candidate counts the votes of earlier terms",
+        ),
+        with_rule!(
+            raft::Rules,
+            fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {
+                candidate.index >= own.index
+            }
+        )
+        .named(
+            "elects-the-longest-log",
+            "Leader Completeness",
+            "a voter compares only the lengths of logs",
+        )
+        .at(sizes::THREE_TERMS),
+        with_rule!(
+            raft::Rules,
+            fn commits_to(&self, leader: Index, _: Index) -> Index {
+                leader
+            }
+        )
+        .named(
+            "heartbeat-commits-too-much",
+            "State Machine Safety",
+            "a heartbeat commits a follower's entries beyond those that match",
+        )
+        .at(sizes::HEARTBEATS),
+        with_rule!(
+            raft::Rules,
+            fn is_quorum(&self, voters: &Configuration, purpose: Purpose, set: ProcessSet) -> bool {
+                purpose == Purpose::Commitment && set.len() > 1 || voters.is_quorum(set)
+            }
+        )
+        .named(
+            "commits-two-copies",
+            "Leader Completeness",
+            "a leader commits an entry once one follower has it",
+        )
+        .at(sizes::FIVE_SERVERS_TWO_TERMS),
+    ]
+}
+
+pub fn multi_paxos() -> Vec<Mutant<MultiPaxos, dyn multi_paxos::Rules>> {
+    vec![
+        with_rule!(
+            multi_paxos::Rules,
+            fn ballot_of_vote(&self, _: u64, adopted: u64) -> u64 {
+                adopted
+            }
+        )
+        .named(
+            "keeps-the-old-ballot",
+            "one value in each slot",
+            "a new leader's vote for an adopted value keeps the old ballot",
+        )
+        .at(sizes::FIVE_BALLOTS),
+    ]
+}

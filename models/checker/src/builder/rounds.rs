@@ -1,0 +1,89 @@
+//! The hints and the switch of the search by rounds.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use super::ModelCheck;
+use super::runner::Check;
+use crate::properties::Checkable;
+use crate::search::actors::{CheckableActor, PartialSynchrony, RoundHints, reader};
+use crate::search::erased::ErasedState;
+
+pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
+
+impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
+where
+    A: CheckableActor,
+    C: Send + Sync + 'static,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    /// Declares the hints for [`by_rounds`](Self::by_rounds) and `--rounds`. A bad hint costs time or
+    /// leaves a property undecided, but never causes a wrong verdict.
+    ///
+    /// * `round` is an actor's term, ballot or view. No step or restart may lower it.
+    /// * `key` is the part of its state that later rounds can observe, such as its log.
+    pub fn rounds<K: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        round: impl Fn(&A::State) -> u64 + Send + Sync + 'static,
+        key: impl Fn(&A::State) -> K + Send + Sync + 'static,
+    ) -> Self {
+        self.check.round_hints = Some(RoundHints {
+            round: reader(round),
+            key: reader(move |state| ErasedState::new(key(state))),
+            history_key: reader(|history: &H| ErasedState::new(history.clone())),
+        });
+        self
+    }
+
+    /// Declares the part of the history that matters in later rounds. The default is all of it.
+    ///
+    /// # Panics
+    ///
+    /// If [`rounds`](Self::rounds) has not been called.
+    #[track_caller]
+    pub fn history_key<K: Debug + Hash + PartialEq + Send + Sync + 'static>(
+        mut self,
+        key: impl Fn(&H) -> K + Send + Sync + 'static,
+    ) -> Self {
+        self.check
+            .round_hints
+            .as_mut()
+            .expect(NEEDS_HINTS)
+            .history_key = reader(move |history| ErasedState::new(key(history)));
+        self
+    }
+
+    /// Checks only safety and witnesses before stabilisation, one round at a time (`--rounds`). This
+    /// reaches far more rounds and actors. Each property needs a [scope](ModelCheck::invariant), and
+    /// the rounds need a [bound](Self::bound).
+    ///
+    /// The history must not depend on the order of events in different rounds. If that or another
+    /// condition fails, a note names it, and the search by subsumption runs instead.
+    ///
+    /// # Panics
+    ///
+    /// If [`rounds`](Self::rounds) has not been called.
+    #[track_caller]
+    pub fn by_rounds(mut self) -> Self {
+        assert!(self.check.round_hints.is_some(), "{NEEDS_HINTS}");
+        self.check.choices.flags.rounds = Some(true);
+        self
+    }
+}
+
+impl<M: Checkable> Check<M> {
+    /// The check without all that follows stabilisation, if it should go by rounds.
+    pub(super) fn in_rounds(&self) -> Option<Self> {
+        let phases = self
+            .phases
+            .as_ref()
+            .filter(|_| self.choices.flags.rounds == Some(true))?;
+        let mut check = self.clone();
+        check.choices.flags.rounds = None;
+        check.model = Arc::new((phases.asynchronous)(&self.model));
+        check.properties.retain(|it| !it.condition.is_liveness());
+        check.scopes.rounds = check.round_hints.take();
+        Some(check)
+    }
+}

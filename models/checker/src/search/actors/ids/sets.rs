@@ -1,0 +1,183 @@
+//! Sets of local states and of histories, which can take the place of one value in a tuple.
+
+use std::hash::{BuildHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use foldhash::HashMap;
+use foldhash::quality::FixedState;
+use itertools::{Itertools, iproduct};
+
+use super::group::Generator;
+use super::lists::Lists;
+use super::network::HISTORY;
+use super::table::{Id, Mirror};
+use super::{Cache, Part, Tuple, locals};
+use crate::search::synchronous::Mask;
+
+/// This bit marks the id of a set.
+pub const SET: Id = 1 << 31;
+
+#[derive(PartialEq)]
+struct Set {
+    part: Part,
+    /// It combines the members' hashes, which also order them.
+    hash: u64,
+    members: Arc<[Id]>,
+}
+
+impl Hash for Set {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hash.hash(hasher);
+    }
+}
+
+pub struct Sets {
+    table: Mirror<Set>,
+    /// By local state or set: the number of a list in `classes`.
+    lists: HashMap<Id, u32>,
+    classes: Lists,
+    /// The properties that a set of histories, a list with such a set, and a pair of lists show.
+    histories: HashMap<Id, Mask>,
+    actors: HashMap<(u32, Id), Mask>,
+    pairs: HashMap<(u32, u32), Mask>,
+}
+
+impl Sets {
+    /// With `shared`, the same sets have the same ids in both.
+    pub fn new(shared: Option<&Self>) -> Self {
+        Self {
+            table: shared.map_or_else(|| Mirror::of(&Arc::default()), |it| it.table.clone()),
+            lists: HashMap::default(),
+            classes: Lists::default(),
+            histories: HashMap::default(),
+            actors: HashMap::default(),
+            pairs: HashMap::default(),
+        }
+    }
+}
+
+impl Cache {
+    /// Learns the ids that other threads have made.
+    pub fn update(&mut self) {
+        self.sets.table.update();
+        self.model.update();
+    }
+
+    pub fn set(&mut self, part: Part, members: impl IntoIterator<Item = Id>) -> Id {
+        let hashed = members
+            .into_iter()
+            .map(|it| (self.model.hash(part, it), it));
+        let (hashes, members): (Vec<u64>, Vec<Id>) = hashed.sorted_unstable().dedup().unzip();
+        let (hash, members) = (FixedState::default().hash_one(hashes), members.into());
+        SET | self.sets.table.intern(Set {
+            part,
+            hash,
+            members,
+        })
+    }
+
+    /// The members of a set, or else the value itself.
+    pub fn members(&self, id: Id) -> Arc<[Id]> {
+        match id.checked_sub(SET) {
+            Some(set) => Arc::clone(&self.sets.table.get(set).members),
+            None => Arc::new([id]),
+        }
+    }
+
+    pub fn first_member(&self, id: Id) -> Id {
+        id.checked_sub(SET)
+            .map_or(id, |set| self.sets.table.get(set).members[0])
+    }
+
+    pub(super) fn hash(&self, part: Part, id: Id) -> u64 {
+        match id.checked_sub(SET) {
+            Some(set) => self.sets.table.get(set).hash,
+            None => self.model.hash(part, id),
+        }
+    }
+
+    pub(super) fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id {
+        if id < SET {
+            return self.model.renamed(part, id, by);
+        }
+        let images = self
+            .members(id)
+            .iter()
+            .map(|it| self.image(part, *it, by.number))
+            .collect_vec();
+        self.set(part, images)
+    }
+
+    fn class_list(&mut self, id: Id) -> u32 {
+        self.sets.lists.get(&id).copied().unwrap_or_else(|| {
+            let classes = self
+                .members(id)
+                .iter()
+                .map(|it| self.class(*it))
+                .sorted()
+                .dedup()
+                .collect_vec();
+            *self
+                .sets
+                .lists
+                .entry(id)
+                .or_insert(self.sets.classes.intern(&classes))
+        })
+    }
+
+    /// The scoped properties that some choice of a member from each set shows. It omits the clauses
+    /// that read all actors jointly.
+    pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
+        let (history, lists) = (
+            tuple[HISTORY],
+            Tuple::from_iter(locals(tuple).iter().map(|it| self.class_list(*it))),
+        );
+        let classes = |cache: &Self, list| Tuple::from_slice(cache.sets.classes.get(list));
+        let mut shown = self
+            .sets
+            .histories
+            .get(&history)
+            .copied()
+            .unwrap_or_else(|| {
+                let shown = self
+                    .members(history)
+                    .iter()
+                    .fold(0, |all, it| all | self.shown_by_history(*it));
+                *self.sets.histories.entry(history).or_insert(shown)
+            });
+        for (at, &one) in lists.iter().enumerate() {
+            shown |= self
+                .sets
+                .actors
+                .get(&(one, history))
+                .copied()
+                .unwrap_or_else(|| {
+                    let choices = iproduct!(classes(self, one), self.members(history).to_vec());
+                    let shown = choices.fold(0, |all, it| all | self.evaluate_actor(it));
+                    *self.sets.actors.entry((one, history)).or_insert(shown)
+                });
+            for &other in &lists[..at] {
+                shown |= self
+                    .sets
+                    .pairs
+                    .get(&(one, other))
+                    .copied()
+                    .unwrap_or_else(|| {
+                        let choices = iproduct!(classes(self, one), classes(self, other));
+                        let shown = choices.fold(0, |all, it| all | self.shown_by_pair(it.0, it.1));
+                        *self.sets.pairs.entry((one, other)).or_insert(shown)
+                    });
+            }
+        }
+        for at in 0..self.views.of_all.len() {
+            let (clause, property) = self.views.of_all[at];
+            let may_satisfy = |list: &u32| {
+                classes(self, *list)
+                    .iter()
+                    .any(|it| self.satisfied((*it, clause)) != 0)
+            };
+            shown |= property * Mask::from(lists.iter().all(may_satisfy));
+        }
+        shown
+    }
+}

@@ -1,0 +1,190 @@
+//! Looks for a real run that shows a suspected property.
+//!
+//! The starts that led to the suspect are searched again, which gives each of their tuples a distance
+//! from it. The ordinary search, with whole states and the real network, then expands the nearest
+//! states first.
+
+use std::collections::VecDeque;
+
+use foldhash::HashMap;
+use itertools::Itertools;
+
+use super::keys::{Keys, map_tuple};
+use super::start::StartSearch;
+use super::steps::{RoundSteps, Worker};
+use crate::search::actors::Declined;
+use crate::search::actors::asynchronous::moves::{Space, Step};
+use crate::search::actors::asynchronous::prefix::Prefix;
+use crate::search::actors::ids::network::HISTORY;
+use crate::search::actors::ids::sets::SET;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
+use crate::search::actors::model::scopes::Round;
+use crate::search::actors::plan::Plan;
+use crate::search::actors::verdicts::findings::Script;
+use crate::search::monitor::Monitor;
+use crate::search::synchronous::Mask;
+
+/// The ordinary search gives up after this many chunks of states.
+const CHUNKS_MAX: usize = 1 << 10;
+const CHUNK: usize = 16;
+
+/// The end of the way through one round.
+pub enum Target<'a> {
+    /// A start of the next round.
+    Start(&'a [Id]),
+    Property(usize),
+}
+
+/// A tuple's distance from the suspect, its next step, and whether that takes a pooled message.
+type Way = (u16, Option<(Step, bool)>);
+
+/// The ways of each round, by [`signature`]. The last round comes first.
+#[derive(Default)]
+pub struct Guide {
+    rounds: Vec<(Round, HashMap<Tuple, Way>)>,
+    farthest: u16,
+}
+
+/// What a tuple of a round shares with the real tuples that it stands for, and with their images.
+fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
+    let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
+    let images = cache.group.all().map(|by| {
+        map_tuple(&cache.tuple_image(&tuple, by), |part, id| match part {
+            Part::Local if keys.round(cache, id) >= round => id,
+            _ => SET | keys.key(cache, part, id),
+        })
+    });
+    images.min().expect("the identity is a permutation")
+}
+
+impl Guide {
+    /// Adds the ways from a start to its target. Earlier rounds must be added later.
+    pub fn add(
+        &mut self,
+        steps: &mut RoundSteps<'_>,
+        mut own: StartSearch,
+        target: &Target<'_>,
+    ) -> Result<(), Declined> {
+        let Worker { cache, keys, .. } = &mut *steps.worker;
+        let (wanted, property) = match *target {
+            Target::Start(next) => {
+                let images = cache
+                    .group
+                    .all()
+                    .map(|by| cache.tuple_image(next, by))
+                    .collect_vec();
+                (
+                    images
+                        .iter()
+                        .map(|it| keys.of_tuple(cache, it))
+                        .unique()
+                        .collect(),
+                    0,
+                )
+            }
+            Target::Property(index) => (Vec::new(), 1 << index),
+        };
+        let (mut sources, mut queue, mut judged) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
+        let mut expansions_max = usize::MAX;
+        while own.search.expanded < expansions_max && own.expand(steps)? {
+            for &(step, to) in &own.edges {
+                at(&mut sources, to).push((own.parent.id, step));
+                if steps.step(step).outcome.violated & property != 0 {
+                    queue.push_back((own.parent.id, self.farthest, Some(step)));
+                }
+            }
+            let (Worker { cache, keys, .. }, count) =
+                (&mut *steps.worker, own.search.tuples.len() as u32);
+            for id in std::mem::replace(&mut judged, count)..count {
+                let tuple = own.search.tuples.get(id);
+                if cache.shown_by_members(tuple) & property != 0
+                    || wanted.contains(&keys.of_tuple(cache, tuple))
+                {
+                    queue.push_back((id, self.farthest, None));
+                }
+            }
+            // The first way may be no real run, so the search goes on for a while.
+            if !queue.is_empty() {
+                expansions_max = expansions_max.min(2 * own.search.expanded + CHUNK);
+            }
+        }
+        let (mut ways, mut is_seen) = (HashMap::default(), Vec::new());
+        while let Some((id, distance, step)) = queue.pop_front() {
+            if std::mem::replace(at(&mut is_seen, id), true) {
+                continue;
+            }
+            let step = step.map(|it| (steps.step(it).clone(), steps.is_pooled(it)));
+            let Worker { cache, keys, .. } = &mut *steps.worker;
+            ways.entry(signature(
+                cache,
+                keys,
+                steps.round,
+                own.search.tuples.get(id),
+            ))
+            .or_insert((distance, step));
+            self.farthest = distance.saturating_add(1);
+            queue.extend(
+                at(&mut sources, id)
+                    .iter()
+                    .map(|it| (it.0, self.farthest, Some(it.1))),
+            );
+        }
+        self.rounds.push((steps.round, ways));
+        Ok(())
+    }
+
+    /// A real run that shows the property, or else the place where the guide has misled the search.
+    pub fn follow(
+        &self,
+        worker: &mut Worker,
+        (plan, monitor): (&Plan, &Monitor<'_>),
+        property: usize,
+    ) -> Result<Result<Script, String>, Declined> {
+        let (Worker { cache, keys, .. }, mut nearest) = (worker, None::<(&Way, Tuple)>);
+        let mut distance = |cache: &mut Cache, tuple: &[Id]| {
+            let way = self
+                .rounds
+                .iter()
+                .find_map(|(round, ways)| ways.get(&signature(cache, keys, *round, tuple)));
+            if let Some(way) = way.filter(|way| nearest.as_ref().is_none_or(|it| way.0 < it.0.0)) {
+                nearest = Some((way, tuple.into()));
+            }
+            way.map_or(u16::MAX, |it| it.0)
+        };
+        let mut prefix = Prefix::new(cache.fork(Mask::MAX), plan, Some(&mut distance))?;
+        for _ in (0..CHUNKS_MAX).take_while(|_| monitor.limit(0, 0).is_none()) {
+            prefix.expand(CHUNK)?;
+            if let Some(script) = prefix.witness(property) {
+                return Ok(Ok(script));
+            }
+            if prefix.is_complete() {
+                break;
+            }
+        }
+        cache.update();
+        Ok(Err(match nearest {
+            Some(((_, Some((step, is_pooled))), _)) => {
+                let (event, key) = (
+                    cache.model.describe(step.event),
+                    keys.describe(cache, Part::Local, step.from),
+                );
+                match is_pooled {
+                    true => format!("It needs this message from another round: {event}."),
+                    false => format!("It needs {event} in another state that has the key {key}."),
+                }
+            }
+            _ => {
+                let tuple = nearest.map_or_else(|| cache.model.initial().0.into(), |it| it.1);
+                let own = locals(&tuple)
+                    .iter()
+                    .map(|it| keys.describe(cache, Part::Local, *it))
+                    .join(", ");
+                format!(
+                    "It needs other states that have the keys {own}, or another history with the key {}.",
+                    keys.describe(cache, Part::History, tuple[HISTORY])
+                )
+            }
+        }))
+    }
+}

@@ -1,0 +1,105 @@
+//! The model's hints on ids, and the members of each key.
+
+use std::sync::Arc;
+
+use foldhash::{HashMap, HashSet};
+use itertools::Itertools;
+
+use crate::search::actors::ids::network::{HISTORY, NONE};
+use crate::search::actors::ids::table::{Id, Mirror};
+use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
+use crate::search::actors::model::scopes::{Round, RoundHints};
+use crate::search::erased::ErasedState;
+
+/// One thread's access to the hints. All clones give a key the same id.
+#[derive(Clone)]
+pub struct Keys {
+    hints: RoundHints,
+    /// Each key with its actor. That of a history has none.
+    values: Mirror<(Option<usize>, ErasedState)>,
+    /// By [`Part`] and id.
+    keys: [Vec<Option<Id>>; 2],
+    rounds: Vec<Option<Round>>,
+}
+
+/// A tuple of `convert` of the history and of each local state.
+pub fn map_tuple(tuple: &[Id], mut convert: impl FnMut(Part, Id) -> Id) -> Tuple {
+    let mut result = Tuple::from_slice(&[convert(Part::History, tuple[HISTORY]), NONE]);
+    result.extend(locals(tuple).iter().map(|it| convert(Part::Local, *it)));
+    result
+}
+
+impl Keys {
+    pub fn new(hints: RoundHints) -> Self {
+        Self {
+            hints,
+            values: Mirror::of(&Arc::default()),
+            keys: Default::default(),
+            rounds: Vec::new(),
+        }
+    }
+
+    pub fn round(&mut self, cache: &mut Cache, local: Id) -> Round {
+        *at(&mut self.rounds, local).get_or_insert_with(|| {
+            let own = (self.hints.round)(cache.model.state(local));
+            for by in cache.group.others() {
+                let image = cache.image(Part::Local, local, by);
+                if (self.hints.round)(cache.model.state(image)) != own {
+                    cache
+                        .group
+                        .refute(|| "a state and its image are in different rounds".to_owned());
+                }
+            }
+            own
+        })
+    }
+
+    /// The key of a local state, of a history, or of a set of either.
+    pub fn key(&mut self, cache: &Cache, part: Part, id: Id) -> Id {
+        let (id, model) = (cache.first_member(id), &cache.model);
+        *at(&mut self.keys[part as usize], id).get_or_insert_with(|| {
+            self.values.intern(match part {
+                Part::Local => (Some(model.actor(id)), (self.hints.key)(model.state(id))),
+                _ => (None, (self.hints.history_key)(model.history(id))),
+            })
+        })
+    }
+
+    pub fn of_tuple(&mut self, cache: &Cache, tuple: &[Id]) -> Tuple {
+        map_tuple(tuple, |part, id| self.key(cache, part, id))
+    }
+
+    pub fn describe(&mut self, cache: &Cache, part: Part, id: Id) -> String {
+        let key = self.key(cache, part, id);
+        format!("{:?}", self.values.get(key).1)
+    }
+
+    /// Groups values by their keys, in the order in which the keys first occur.
+    pub fn split(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> Vec<Id> {
+        let keys = values
+            .iter()
+            .map(|it| self.key(cache, part, *it))
+            .collect_vec();
+        let mut groups = keys.iter().zip(values.iter().copied()).into_group_map();
+        keys.iter()
+            .filter_map(|key| Some(cache.set(part, groups.remove(key)?)))
+            .collect()
+    }
+
+    /// By key: the set of its members. `values` must be closed under the permutations.
+    pub fn members(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> HashMap<Id, Id> {
+        let (sets, group) = (
+            HashSet::from_iter(self.split(cache, part, values)),
+            Arc::clone(&cache.group),
+        );
+        for (set, by) in sets.iter().cartesian_product(&group.generators) {
+            if !sets.contains(&cache.image(part, *set, by.number)) {
+                group
+                    .refute(|| "states with equal keys have images with different keys".to_owned());
+            }
+        }
+        sets.into_iter()
+            .map(|set| (self.key(cache, part, set), set))
+            .collect()
+    }
+}

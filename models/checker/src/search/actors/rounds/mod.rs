@@ -1,0 +1,73 @@
+//! Safety, one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has the proof.
+//!
+//! * **Claim:** the search meets every reachable tuple, as a member of a tuple of sets. It may meet
+//!   others too, so a property counts as shown only once a real run shows it.
+//! * **Conditions:** no step lowers a round (`pool`), recording commutes across rounds (`recording`),
+//!   and permutations preserve rounds and keys (`keys`). Each is checked in the module named.
+//!
+//! A *start* has the set of all earlier states with some key for each actor, and for the history.
+//! `start` searches it with the `steps` of one round, and the keys that it reaches are starts of the
+//! next round. `pass` drives the rounds, and `confirm` looks for the real runs.
+
+mod confirm;
+mod keys;
+mod pass;
+mod pool;
+mod recording;
+mod start;
+mod steps;
+
+use super::Declined;
+use super::ids::Cache;
+use super::model::scopes::{Clause, RoundHints};
+use super::phases::{Publish, Searched};
+use super::plan::Plan;
+use super::verdicts::findings::Finding;
+use crate::properties::End;
+use crate::search::Settings;
+use crate::search::monitor::Monitor;
+use crate::search::synchronous::Mask;
+use keys::Keys;
+use pass::{Pass, Results};
+use steps::Worker;
+
+const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
+                        see `ModelCheck::invariant`.";
+
+/// Merges the messages of each tuple first. If that leaves a suspect, it searches again without.
+pub fn search(
+    cache: &Cache,
+    (plan, hints): (&Plan, &RoundHints),
+    settings: &Settings<'_>,
+    publish: Publish<'_>,
+) -> Result<Searched, Declined> {
+    let (keys, monitor) = (Keys::new(hints.clone()), Monitor::start(settings));
+    let worker = |_| Worker {
+        cache: cache.fork(Mask::MAX),
+        keys: keys.clone(),
+        restarts: plan.crashes_max > 0,
+    };
+    let mut workers = Vec::from_iter((0..=settings.options.threads.max(1)).map(worker));
+    let (own, workers) = workers.split_first_mut().expect("there are at least two");
+    let joint = plan
+        .properties
+        .clauses
+        .iter()
+        .filter(|it| matches!(it.1, Clause::Joint(..)));
+    let unscoped = joint.fold(plan.properties.unscoped, |all, it| all | it.0);
+    let mut results = Results::new(plan.methods.len());
+    results.decide(unscoped, &Finding::Open(NO_SCOPE.to_owned(), None));
+    let mut end = End::Exhausted;
+    for merges in [true, false] {
+        if end == End::Exhausted && (merges || results.open != 0) {
+            end = Pass::new((plan, &monitor, publish), own, &mut results, merges).run(workers)?;
+        }
+    }
+    cache.group.check()?;
+    let searched = results.searched(end, &monitor);
+    settings
+        .options
+        .progress
+        .inspect(|report| report(&searched.progress));
+    Ok(searched)
+}

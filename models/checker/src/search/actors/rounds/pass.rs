@@ -1,0 +1,432 @@
+//! Searches the rounds in order. It returns to an earlier round whenever the pool gives that a new step.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+use itertools::Itertools;
+
+use super::confirm::{Guide, Target};
+use super::keys::map_tuple;
+use super::pool::Pool;
+use super::recording::Recorder;
+use super::start::StartSearch;
+use super::steps::{RoundSteps, Worker};
+use crate::properties::{End, Progress};
+use crate::search::actors::Declined;
+use crate::search::actors::ids::lists::Lists;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Part, locals};
+use crate::search::actors::model::scopes::Round;
+use crate::search::actors::phases::{Publish, Searched};
+use crate::search::actors::plan::{Plan, mask};
+use crate::search::actors::verdicts::conclusions::Facts;
+use crate::search::actors::verdicts::findings::{Finding, Script};
+use crate::search::monitor::Monitor;
+use crate::search::subsumption::map_chunks;
+use crate::search::synchronous::{Mask, each};
+
+/// The most starts that the threads search before their results are collected.
+const BATCH: usize = 256;
+/// The number of expansions between two checks of the limits.
+const CHECK_EVERY: usize = 1024;
+
+pub struct Results {
+    findings: Vec<Finding<Script>>,
+    /// The properties whose findings may still change, and those that have a witness.
+    pub open: Mask,
+    witnessed: Mask,
+    progress: Progress,
+    tuples: usize,
+    finished: Option<Round>,
+}
+
+impl Results {
+    pub fn new(count: usize) -> Self {
+        Self {
+            findings: vec![Finding::Unknown; count],
+            open: mask(0..count),
+            witnessed: 0,
+            progress: Progress::default(),
+            tuples: 0,
+            finished: None,
+        }
+    }
+
+    pub fn decide(&mut self, properties: Mask, finding: &Finding<Script>) {
+        each(properties).for_each(|it| self.findings[it] = finding.clone());
+        self.open &= !properties;
+    }
+
+    pub fn searched(&self, end: End, monitor: &Monitor<'_>) -> Searched {
+        let rounds = self.finished.map_or("none finished".to_owned(), |it| {
+            format!("finished up to round {it}")
+        });
+        Searched {
+            end,
+            findings: self.findings.clone(),
+            progress: Progress {
+                elapsed: monitor.elapsed(),
+                ..self.progress
+            },
+            facts: Facts {
+                tuples: Some(self.tuples),
+                rounds: Some(rounds),
+                ..Facts::default()
+            },
+        }
+    }
+}
+
+/// Distinct tuples, each with the index of the first start that led to it.
+#[derive(Default)]
+struct Traced {
+    tuples: Lists,
+    parents: Vec<usize>,
+}
+
+impl Traced {
+    fn add(&mut self, tuple: &[Id], parent: usize) {
+        if self.tuples.intern(tuple) as usize == self.parents.len() {
+            self.parents.push(parent);
+        }
+    }
+}
+
+/// The search of one round.
+struct Layer {
+    round: Round,
+    pool: Vec<Vec<Id>>,
+    starts: Traced,
+    /// The keys of the tuples found.
+    ends: Traced,
+}
+
+/// The result of one start.
+struct Visit {
+    suspected: Mask,
+    /// `None` if the search has stopped early.
+    ends: Option<Lists>,
+    limit: Option<End>,
+    progress: Progress,
+    tuples: usize,
+}
+
+pub struct Pass<'a> {
+    plan: &'a Plan,
+    monitor: &'a Monitor<'a>,
+    publish: Publish<'a>,
+    own: &'a mut Worker,
+    results: &'a mut Results,
+    merges: bool,
+    pool: Pool,
+    recorder: Recorder,
+    layers: Vec<Layer>,
+    /// The properties that have had a suspect without a real run.
+    unconfirmed: Mask,
+    /// By property: its suspects in this round.
+    suspects: [usize; Mask::BITS as usize],
+}
+
+impl<'a> Pass<'a> {
+    pub fn new(
+        (plan, monitor, publish): (&'a Plan, &'a Monitor<'a>, Publish<'a>),
+        own: &'a mut Worker,
+        results: &'a mut Results,
+        merges: bool,
+    ) -> Self {
+        let (pool, recorder, layers) = Default::default();
+        Self {
+            plan,
+            monitor,
+            publish,
+            own,
+            results,
+            merges,
+            pool,
+            recorder,
+            layers,
+            unconfirmed: 0,
+            suspects: [0; _],
+        }
+    }
+
+    pub fn run(mut self, workers: &mut [Worker]) -> Result<End, Declined> {
+        self.results.finished = None;
+        let end = self.search_rounds(workers)?;
+        let clear = self.results.open & !self.unconfirmed;
+        if let Some(round) = self
+            .results
+            .finished
+            .filter(|_| clear != 0 && !matches!(end, End::Found))
+        {
+            self.recorder.check_commutation(workers)?;
+            let partial = |it| {
+                Finding::Open(
+                    format!("No run {it} it while all actors are in round {round} or below."),
+                    None,
+                )
+            };
+            match end {
+                End::Exhausted => self.results.decide(clear, &Finding::Absent(None)),
+                _ => {
+                    self.results
+                        .decide(clear & self.plan.safety, &partial("violates"));
+                    self.results
+                        .decide(clear & !self.plan.safety, &partial("reaches"));
+                }
+            }
+        }
+        Ok(end)
+    }
+
+    fn search_rounds(&mut self, workers: &mut [Worker]) -> Result<End, Declined> {
+        let Worker { cache, keys, .. } = &mut *self.own;
+        let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
+        map_tuple(&tuple, |part, id| {
+            self.pool.add_state(cache, part, id, None);
+            id
+        });
+        envelopes
+            .iter()
+            .for_each(|it| self.pool.add_message(cache, *it, None));
+        let first = locals(&tuple)
+            .iter()
+            .map(|it| keys.round(cache, *it))
+            .min()
+            .unwrap_or(0);
+        let (mut pending, mut initial) = (BTreeSet::from([first]), Traced::default());
+        initial.add(&keys.of_tuple(cache, &tuple), 0);
+        loop {
+            let searched = self.layers.last().map(|it| it.round);
+            let Some(gaining) = self.pool.close(workers, self.monitor, searched)? else {
+                return Ok(self.limit().unwrap_or(End::Memory));
+            };
+            pending.extend(gaining);
+            self.own.cache.update();
+            pending.extend(
+                self.recorder
+                    .corrects_guesses(&mut self.own.cache)
+                    .then_some(first),
+            );
+            self.own.cache.group.check()?;
+            let next = pending.first().copied();
+            if next.is_none() || next > searched {
+                self.results.finished = self.results.finished.max(searched);
+            }
+            let Some(round) = next else {
+                return Ok(End::Exhausted);
+            };
+            pending.extend(
+                self.layers
+                    .extract_if(.., |it| it.round >= round)
+                    .map(|it| it.round),
+            );
+            pending.remove(&round);
+            let mut layer = self.layer(round, &initial);
+            if let Some(end) = self.search_round(workers, &mut layer)? {
+                return Ok(end);
+            }
+            self.layers.push(layer);
+        }
+    }
+
+    fn limit(&self) -> Option<End> {
+        self.monitor.limit(self.results.progress.unique, 0)
+    }
+
+    /// Turns the keys of the previous round into starts, and keeps one of each orbit.
+    fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
+        let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
+        let members = [Part::Local, Part::History]
+            .map(|part| keys.members(cache, part, &self.pool.states_before(part, round)));
+        let ends = self.layers.last().map_or(initial, |it| &it.ends);
+        for (id, parent) in (0..).zip(&ends.parents) {
+            let start = map_tuple(ends.tuples.get(id), |part, key| {
+                members[part as usize][&key]
+            });
+            let mut least = cache.group.all().collect();
+            cache.keep_least(&start, &[], &mut least);
+            starts.add(&cache.tuple_image(&start, least[0]), *parent);
+        }
+        Layer {
+            round,
+            pool: self.pool.messages_for(cache, round),
+            starts,
+            ends: Traced::default(),
+        }
+    }
+
+    /// Returns the reason to stop the whole search. The results of starts are taken in order, so they
+    /// do not depend on the number of threads.
+    fn search_round(
+        &mut self,
+        workers: &mut [Worker],
+        layer: &mut Layer,
+    ) -> Result<Option<End>, Declined> {
+        let (round, total, mut done) = (layer.round, layer.starts.parents.len(), 0);
+        let mut all = Vec::from_iter(
+            workers
+                .iter_mut()
+                .map(|it| RoundSteps::new(it, round, &layer.pool, self.recorder.clone())),
+        );
+        self.suspects.fill(0);
+        while done < total {
+            self.monitor.enter(
+                self.results.progress,
+                format!("round {round}, start {} of {total}", done + 1),
+            );
+            for visit in self.visit_batch(&mut all, &layer.starts, done..total.min(done + BATCH)) {
+                let visit = visit?;
+                self.own.cache.group.check()?;
+                each(visit.suspected & self.results.open)
+                    .try_for_each(|it| self.confirm(layer, done, it))?;
+                let is_found = self
+                    .plan
+                    .is_ended_by(self.results.witnessed, self.monitor.settings);
+                let Results {
+                    progress, tuples, ..
+                } = self.results;
+                (progress.unique, progress.generated) = (
+                    progress.unique + visit.progress.unique,
+                    progress.generated + visit.progress.generated,
+                );
+                (progress.depth, *tuples) = (
+                    progress.depth.max(visit.progress.depth),
+                    *tuples + visit.tuples,
+                );
+                if let end @ Some(_) = is_found.then_some(End::Found).or_else(|| self.limit()) {
+                    return Ok(end);
+                }
+                let Some(ends) = visit.ends else {
+                    match visit.limit {
+                        None => break,
+                        end => return Ok(end),
+                    }
+                };
+                (0..ends.len()).for_each(|it| layer.ends.add(ends.get(it as u32), done));
+                done += 1;
+            }
+        }
+        all.into_iter().for_each(|it| self.absorb(it));
+        Ok(None)
+    }
+
+    /// A round with a bug can be huge. A start therefore stops at the first suspect of an invariant,
+    /// and so do all later starts.
+    fn visit_batch(
+        &self,
+        all: &mut [RoundSteps<'_>],
+        starts: &Traced,
+        batch: std::ops::Range<usize>,
+    ) -> Vec<Result<Visit, Declined>> {
+        let urgent = (self.plan.safety | self.plan.ending) & self.results.open & !self.unconfirmed;
+        let (monitor, merges, first_stopped) =
+            (self.monitor, self.merges, AtomicUsize::new(usize::MAX));
+        map_chunks(all, (&batch.collect_vec(), 1), |steps, index| {
+            let (mut own, mut limit) = (
+                StartSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?,
+                None,
+            );
+            while own.suspected & urgent == 0
+                && limit.is_none()
+                && index[0] < first_stopped.load(Relaxed)
+                && own.expand(steps)?
+            {
+                if own.search.expanded % CHECK_EVERY == 0 {
+                    monitor.count(CHECK_EVERY);
+                    limit = monitor
+                        .limit(own.search.progress.unique, 0)
+                        .or(own.search.is_full().then_some(End::Memory));
+                }
+            }
+            let (search, Worker { cache, keys, .. }) = (&own.search, &mut *steps.worker);
+            let ends = (search.progress.frontier == 0).then(|| {
+                let mut ends = Lists::default();
+                (0..search.tuples.len()).for_each(|it| {
+                    _ = ends.intern(&keys.of_tuple(cache, search.tuples.get(it as u32)))
+                });
+                ends
+            });
+            if ends.is_none() {
+                first_stopped.fetch_min(index[0], Relaxed);
+            }
+            Ok(Visit {
+                suspected: own.suspected,
+                ends,
+                limit,
+                progress: search.progress,
+                tuples: search.tuples.len(),
+            })
+        })
+    }
+
+    /// Adds all that one thread has met in a round.
+    fn absorb(&mut self, steps: RoundSteps<'_>) {
+        let (cache, round) = (&mut steps.worker.cache, Some(steps.round));
+        for (step, _) in &steps.all {
+            self.pool
+                .add_state(cache, Part::Local, step.outcome.local, round);
+            step.outcome
+                .sent
+                .iter()
+                .for_each(|it| self.pool.add_message(cache, *it, round));
+        }
+        for set in steps.histories.values().flatten().unique() {
+            cache
+                .members(*set)
+                .iter()
+                .for_each(|it| self.pool.add_state(cache, Part::History, *it, round));
+        }
+        let effects = steps
+            .histories
+            .into_keys()
+            .map(|it| it.1)
+            .unique()
+            .collect_vec();
+        self.recorder
+            .absorb(cache, steps.recorder, steps.round, &effects);
+    }
+
+    /// Looks for a real run through a start. Of a round's suspects, it tries the first, the second,
+    /// the fourth, and so on.
+    fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
+        self.suspects[property] += 1;
+        if !self.suspects[property].is_power_of_two() {
+            return Ok(());
+        }
+        let (mut guide, mut target) = (Guide::default(), Target::Property(property));
+        for layer in self.layers.iter().chain([last]).rev() {
+            let mut steps =
+                RoundSteps::new(self.own, layer.round, &layer.pool, self.recorder.clone());
+            let tuple = layer.starts.tuples.get(start as u32);
+            let search = StartSearch::new(&mut steps, tuple, self.merges)?;
+            guide.add(&mut steps, search, &target)?;
+            (target, start) = (Target::Start(tuple), layer.starts.parents[start]);
+        }
+        match guide.follow(self.own, (self.plan, self.monitor), property)? {
+            Ok(script) => {
+                self.results
+                    .decide(1 << property, &Finding::Witness(script));
+                self.results.witnessed |= 1 << property;
+                self.plan.announce(1 << property, self.monitor.settings);
+                self.publish
+                    .inspect(|it| it(self.results.searched(End::Interrupted, self.monitor)));
+            }
+            Err(_) if self.unconfirmed >> property & 1 == 1 => {}
+            Err(why) => {
+                let verb = if self.plan.safety >> property & 1 == 1 {
+                    "violate"
+                } else {
+                    "reach"
+                };
+                let why = format!(
+                    "Round {} may {verb} it, but no real run was found. {why}",
+                    last.round
+                );
+                self.results.findings[property] = Finding::Open(why, None);
+                self.unconfirmed |= 1 << property;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,159 @@
+//! The local states and the messages of all rounds so far, closed under the permutations.
+
+use std::collections::BTreeSet;
+
+use foldhash::HashMap;
+use itertools::Itertools;
+
+use super::steps::Worker;
+use crate::search::actors::Declined;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Input, Part, locals};
+use crate::search::actors::model::scopes::Round;
+use crate::search::monitor::Monitor;
+use crate::search::subsumption::map_chunks;
+
+const CHUNK: usize = 16;
+
+/// The rounds in which a message has been sent. An initial message counts for many.
+#[derive(Clone, Copy, PartialEq)]
+enum Sent {
+    Never,
+    Only(Round),
+    Many,
+}
+
+impl Sent {
+    fn is_pooled_in(self, round: Round) -> bool {
+        self != Self::Never && self != Self::Only(round)
+    }
+}
+
+#[derive(Default)]
+pub struct Pool {
+    /// By [`Part`]: the first round of each local state and history. The initial ones have none.
+    reached: [HashMap<Id, Option<Round>>; 2],
+    /// One local state of each orbit, and whether [`Self::close`] has seen it.
+    orbits: Vec<(Id, bool)>,
+    /// The rounds of each message at the last call of [`Self::close`], and now.
+    messages: HashMap<Id, [Sent; 2]>,
+}
+
+impl Pool {
+    pub fn add_state(&mut self, cache: &mut Cache, part: Part, id: Id, round: Option<Round>) {
+        let reached = &mut self.reached[part as usize];
+        match reached.get(&id) {
+            Some(first) if *first <= round => return,
+            None if part == Part::Local => self.orbits.push((id, false)),
+            _ => {}
+        }
+        reached.extend(
+            cache
+                .group
+                .all()
+                .map(|by| (cache.image(part, id, by), round)),
+        );
+    }
+
+    pub fn add_message(&mut self, cache: &mut Cache, envelope: Id, round: Option<Round>) {
+        let [before, old] = *self.messages.get(&envelope).unwrap_or(&[Sent::Never; 2]);
+        let new = round
+            .filter(|it| !old.is_pooled_in(*it))
+            .map_or(Sent::Many, Sent::Only);
+        let images = cache.group.all().take_while(|_| new != old);
+        self.messages
+            .extend(images.map(|by| (cache.image(Part::Envelope, envelope, by), [before, new])));
+    }
+
+    /// The local states or the histories with which a round can begin.
+    pub fn states_before(&self, part: Part, round: Round) -> Vec<Id> {
+        self.reached[part as usize]
+            .iter()
+            .filter(|it| *it.1 < Some(round))
+            .map(|it| *it.0)
+            .collect()
+    }
+
+    fn by_receiver(&self, cache: &Cache, is_wanted: impl Fn([Sent; 2]) -> bool) -> Vec<Vec<Id>> {
+        let mut inboxes = vec![Vec::new(); locals(cache.model.initial().0).len()];
+        let wanted = self
+            .messages
+            .iter()
+            .filter(|it| is_wanted(*it.1))
+            .map(|it| *it.0);
+        for envelope in wanted.sorted_by_key(|it| cache.model.hash(Part::Envelope, *it)) {
+            if let Some(inbox) = inboxes.get_mut(cache.model.link(envelope).1) {
+                inbox.push(envelope);
+            }
+        }
+        inboxes
+    }
+
+    /// By receiver: the messages of the other rounds.
+    pub fn messages_for(&self, cache: &Cache, round: Round) -> Vec<Vec<Id>> {
+        self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
+    }
+
+    /// Tries the new pairs of a local state and an input. Returns the rounds that gain a step, apart
+    /// from the one just `searched`. `None` means that a limit has been reached.
+    pub fn close(
+        &mut self,
+        workers: &mut [Worker],
+        monitor: &Monitor<'_>,
+        searched: Option<Round>,
+    ) -> Result<Option<BTreeSet<Round>>, Declined> {
+        workers.iter_mut().for_each(|it| it.cache.update());
+        let inboxes = [false, true].map(|is_seen| {
+            self.by_receiver(&workers[0].cache, |[before, now]| !is_seen || before != now)
+        });
+        let gains = map_chunks(workers, (&self.orbits, CHUNK), |worker, own| {
+            let mut gaining = BTreeSet::new();
+            for &(local, is_seen) in own {
+                if monitor.limit(0, 0).is_some() {
+                    return Ok(None);
+                }
+                let (actor, least) = (
+                    worker.cache.model.actor(local),
+                    worker.keys.round(&mut worker.cache, local),
+                );
+                let mut inputs = if is_seen {
+                    Vec::new()
+                } else {
+                    worker.own_inputs(local)
+                };
+                inputs.extend(
+                    inboxes[usize::from(is_seen)][actor]
+                        .iter()
+                        .copied()
+                        .map(Input::Deliver),
+                );
+                monitor.count(inputs.len());
+                for input in inputs {
+                    let Some((_, round)) = worker.step(local, input) else {
+                        continue;
+                    };
+                    let [was_possible, is_possible] = match input {
+                        Input::Deliver(envelope) => {
+                            self.messages[&envelope].map(|it| it.is_pooled_in(round))
+                        }
+                        _ => [true; 2],
+                    };
+                    if round < least {
+                        let step = worker.cache.model.describe((actor, input));
+                        return Err(Declined(format!(
+                            "{step} lowers the round from {least} to {round}"
+                        )));
+                    }
+                    if is_possible && !(is_seen && was_possible) && Some(round) != searched {
+                        gaining.insert(round);
+                    }
+                }
+            }
+            Ok(Some(gaining))
+        });
+        self.orbits.iter_mut().for_each(|it| it.1 = true);
+        self.messages.values_mut().for_each(|it| it[0] = it[1]);
+        let gains: Option<Vec<_>> = gains.into_iter().try_collect()?;
+        Ok(gains.map(|all| all.into_iter().flatten().collect()))
+    }
+}

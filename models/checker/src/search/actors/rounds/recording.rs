@@ -1,0 +1,155 @@
+//! Checks that sorting a run by round keeps its history.
+//!
+//! A record is *inert* if it changes no history that the search has met. The search guesses this from
+//! the initial history, and repeats a round if the guess was wrong.
+//!
+//! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`. The
+//! search meets the histories of both `A B` and `A e B`. It therefore suffices that `e` commutes with
+//! each step `f` of `B` at the histories `h` for which `f(h)`, `e(h)` and `f(e(h))` have all been met.
+
+use foldhash::HashMap;
+use itertools::{Itertools, iproduct};
+use smallvec::SmallVec;
+
+use super::steps::Worker;
+use crate::search::actors::Declined;
+use crate::search::actors::asynchronous::moves::Step;
+use crate::search::actors::ids::group::Permutation;
+use crate::search::actors::ids::network::HISTORY;
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Input, Part, Record};
+use crate::search::actors::model::scopes::Round;
+use crate::search::subsumption::map_chunks;
+
+/// The records of a step, without the inert ones at both ends.
+pub type Effect = SmallVec<[Record; 2]>;
+
+#[derive(Clone, Default)]
+pub struct Recorder {
+    /// Whether each record counts as inert. All images of a record agree.
+    is_inert: HashMap<Record, bool>,
+    /// The first and the last round of each effect.
+    effects: HashMap<Effect, (Round, Round)>,
+}
+
+fn image(cache: &mut Cache, record: Record, by: Permutation) -> Record {
+    Record {
+        envelope: cache.image(Part::Envelope, record.envelope, by),
+        ..record
+    }
+}
+
+impl Recorder {
+    fn set_inert(&mut self, cache: &mut Cache, record: Record, is_inert: bool) -> bool {
+        self.is_inert.extend(
+            cache
+                .group
+                .all()
+                .map(|by| (image(cache, record, by), is_inert)),
+        );
+        is_inert
+    }
+
+    fn trimmed(&mut self, cache: &mut Cache, input: Input, sent: &[Id]) -> Effect {
+        let mut is_inert = |record: &Record| {
+            self.is_inert.get(record).copied().unwrap_or_else(|| {
+                let initial = cache.model.initial().0[HISTORY];
+                let is_inert = cache.recorded(initial, *record) == initial;
+                self.set_inert(cache, *record, is_inert)
+            })
+        };
+        let mut effect = Effect::from_iter(Record::all(input, sent).skip_while(&mut is_inert));
+        while effect.last().is_some_and(&mut is_inert) {
+            effect.pop();
+        }
+        effect
+    }
+
+    pub fn effect(&mut self, cache: &mut Cache, step: &Step) -> Effect {
+        let own = self.trimmed(cache, step.event.1, &step.outcome.sent);
+        for by in cache.group.others().take_while(|_| own.len() > 1) {
+            let (from, input) = (
+                cache.image(Part::Local, step.from, by),
+                cache.input_image(step.event.1, by),
+            );
+            let theirs = cache
+                .step(from, input)
+                .map(|it| self.trimmed(cache, input, &it.sent));
+            if theirs != Some(own.iter().map(|it| image(cache, *it, by)).collect()) {
+                cache
+                    .group
+                    .refute(|| "actors send recorded messages in different orders".to_owned());
+            }
+        }
+        own
+    }
+
+    /// Adds the guesses of another thread, and the effects that it has met in a round.
+    pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
+        self.is_inert.extend(other.is_inert);
+        for (effect, by) in iproduct!(effects, cache.group.all()) {
+            let effect = effect.iter().map(|it| image(cache, *it, by)).collect();
+            let (first, last) = self.effects.entry(effect).or_insert((round, round));
+            (*first, *last) = (round.min(*first), round.max(*last));
+        }
+    }
+
+    /// Tries each inert record on every history. Returns whether a guess was wrong.
+    pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
+        let wrong = self
+            .is_inert
+            .iter()
+            .filter(|it| *it.1 && cache.model.changes_some_history(*it.0));
+        let wrong = wrong.map(|it| *it.0).collect_vec();
+        wrong
+            .iter()
+            .for_each(|it| _ = self.set_inert(cache, *it, false));
+        !wrong.is_empty()
+    }
+
+    pub fn check_commutation(&self, workers: &mut [Worker]) -> Result<(), Declined> {
+        workers.iter_mut().for_each(|it| it.cache.update());
+        let model = &workers[0].cache.model;
+        let hashes = |effect: &Effect| {
+            Vec::from_iter(
+                effect
+                    .iter()
+                    .map(|it| (model.hash(Part::Envelope, it.envelope), it.is_received)),
+            )
+        };
+        let effects = self
+            .effects
+            .keys()
+            .sorted_by_cached_key(|it| hashes(it))
+            .map(|it| &it[..])
+            .collect_vec();
+        let size = effects.len().div_ceil(workers.len()).max(1);
+        let tables = map_chunks(workers, (&effects, size), |worker, own| {
+            worker.cache.model.known_histories_after(own)
+        });
+        let model = &workers[0].cache.model;
+        let actor = |effect: &[Record]| {
+            <[usize; 2]>::from(model.link(effect[0].envelope))[usize::from(effect[0].is_received)]
+        };
+        let all = effects.iter().zip(tables.iter().flatten());
+        for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
+            let differs = |(one, other): (&Option<Id>, &Option<Id>)| {
+                one.zip(*other).is_some_and(|(one, other)| {
+                    after_late[one as usize]
+                        .is_some_and(|sorted| after_early[other as usize] != Some(sorted))
+                })
+            };
+            if self.effects[*early].0 < self.effects[*late].1
+                && actor(early) != actor(late)
+                && after_early.iter().zip(after_late).any(differs)
+            {
+                let [early, late] = [early, late]
+                    .map(|it| model.describe((actor(it), Input::Deliver(it[0].envelope))));
+                return Err(Declined(format!(
+                    "the history depends on the order of {early} and {late}, which are in different rounds"
+                )));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,85 @@
+//! Searches one start of a round by subsumption.
+
+use itertools::Itertools;
+
+use super::keys::map_tuple;
+use super::steps::RoundSteps;
+use crate::search::actors::Declined;
+use crate::search::actors::asynchronous::bits;
+use crate::search::actors::asynchronous::moves::{Moves, Space, StepId};
+use crate::search::actors::asynchronous::subsumption::{Parent, Subsumption, TupleId};
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{at, locals};
+use crate::search::synchronous::Mask;
+
+pub struct StartSearch {
+    pub search: Subsumption,
+    /// The properties that its tuples or steps may show.
+    pub suspected: Mask,
+    /// The last expanded state, and its steps with their targets.
+    pub parent: Parent,
+    pub edges: Vec<(StepId, TupleId)>,
+    /// By step.
+    is_taken: Vec<bool>,
+}
+
+impl StartSearch {
+    pub fn new(steps: &mut RoundSteps<'_>, start: &[Id], merges: bool) -> Result<Self, Declined> {
+        let mut search =
+            Subsumption::new(steps.cache(), Moves::new(locals(start).len()), (start, &[]));
+        search.merges = merges;
+        search.keep(steps)?;
+        let suspected = steps.cache().shown_by_members(start);
+        Ok(Self {
+            search,
+            suspected,
+            parent: Parent::default(),
+            edges: Vec::new(),
+            is_taken: Vec::new(),
+        })
+    }
+
+    /// Expands a state. Returns whether there was one.
+    pub fn expand(&mut self, steps: &mut RoundSteps<'_>) -> Result<bool, Declined> {
+        if !self.search.next(steps, &mut self.parent) {
+            return Ok(false);
+        }
+        self.edges.clear();
+        for step in &self.parent.moves {
+            let (id, is_new) = self.search.propose(steps.cache(), &self.parent, *step);
+            self.suspected |= steps.step(step.step).outcome.violated;
+            if is_new {
+                self.suspected |= steps.cache().shown_by_members(&self.search.tuple);
+                if !std::mem::replace(at(&mut self.is_taken, step.step), true)
+                    || id.is_power_of_two()
+                {
+                    self.check_boundary(steps, id.is_power_of_two())?;
+                }
+            }
+            self.edges.push((step.step, id));
+            self.search.keep(steps)?;
+        }
+        Ok(true)
+    }
+
+    /// A sorted run can cross a boundary that the real run respects, so the search ignores the
+    /// boundary. That only adds states, but may make them endless. This sample detects such a model.
+    fn check_boundary(
+        &self,
+        steps: &mut RoundSteps<'_>,
+        has_network: bool,
+    ) -> Result<(), Declined> {
+        let (search, cache) = (&self.search, steps.cache());
+        let tuple = map_tuple(&search.tuple, |_, id| cache.first_member(id));
+        let slots = bits::members(&search.network).take_while(|_| has_network);
+        let envelopes = slots
+            .map(|it| search.moves.envelopes[it as usize])
+            .collect_vec();
+        match cache.model.judge((&tuple, &envelopes), &[], 0) {
+            (true, _) => Ok(()),
+            (false, _) => Err(Declined::new(
+                "the boundary excludes a state: use `ModelCheck::bound` instead",
+            )),
+        }
+    }
+}

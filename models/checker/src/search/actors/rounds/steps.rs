@@ -1,0 +1,167 @@
+//! The steps of one round.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use foldhash::{HashMap, HashSet};
+use itertools::Itertools;
+use smallvec::{SmallVec, smallvec};
+
+use super::keys::Keys;
+use super::recording::{Effect, Recorder};
+use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
+use crate::search::actors::ids::table::Id;
+use crate::search::actors::ids::{Cache, Input, Outcome, Part};
+use crate::search::actors::model::Mark;
+use crate::search::actors::model::scopes::Round;
+
+/// One thread's access to the model.
+pub struct Worker {
+    pub cache: Cache,
+    pub keys: Keys,
+    pub restarts: bool,
+}
+
+impl Worker {
+    /// The inputs of a local state that need no message.
+    pub fn own_inputs(&mut self, local: Id) -> Vec<Input> {
+        let mut inputs = self.cache.model.inputs(local);
+        inputs.extend(self.restarts.then_some(Input::Restart));
+        inputs
+    }
+
+    /// The outcome of a step with its round, if the model's restrictions allow it.
+    pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
+        let event = (self.cache.model.actor(from), input);
+        if self.cache.is_postponed(input) {
+            self.cache.note(Mark::Postponed, event);
+            return None;
+        }
+        let outcome = self.cache.step(from, input);
+        if outcome.as_ref().is_some_and(|it| !it.is_within_bound) {
+            self.cache.note(Mark::Disabled, event);
+            return None;
+        }
+        if let Input::Timeout(_) = input {
+            self.cache.note(Mark::Taken, event);
+        }
+        let round = self.keys.round(&mut self.cache, outcome.as_ref()?.local);
+        outcome.zip(Some(round))
+    }
+}
+
+/// An actor that has not entered the round is a set of local states, and has the steps of them all.
+/// A pooled message needs no network, so its delivery counts among the actor's own steps.
+pub struct RoundSteps<'a> {
+    pub worker: &'a mut Worker,
+    pub round: Round,
+    /// By receiver.
+    pool: &'a [Vec<Id>],
+    pub recorder: Recorder,
+    pub all: Vec<(Step, Effect)>,
+    known: HashMap<(Id, Option<Id>), Range<StepId>>,
+    /// The sets of histories that follow a set.
+    pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
+}
+
+impl<'a> RoundSteps<'a> {
+    pub fn new(
+        worker: &'a mut Worker,
+        round: Round,
+        pool: &'a [Vec<Id>],
+        recorder: Recorder,
+    ) -> Self {
+        worker.cache.update();
+        Self {
+            worker,
+            round,
+            pool,
+            recorder,
+            all: Vec::new(),
+            known: HashMap::default(),
+            histories: HashMap::default(),
+        }
+    }
+
+    pub fn is_pooled(&self, id: StepId) -> bool {
+        matches!(self.step(id).event, (actor, Input::Deliver(it)) if self.pool[actor].contains(&it))
+    }
+}
+
+impl Space for RoundSteps<'_> {
+    fn cache(&mut self) -> &mut Cache {
+        &mut self.worker.cache
+    }
+
+    fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId> {
+        if let Some(known) = self.known.get(&(local, envelope)) {
+            return known.clone();
+        }
+        let (first, worker, mut seen) = (
+            self.all.len() as StepId,
+            &mut *self.worker,
+            HashSet::default(),
+        );
+        for &from in &*worker.cache.members(local) {
+            let actor = worker.cache.model.actor(from);
+            let (own, envelopes) = match envelope {
+                Some(_) => (Vec::new(), envelope.as_slice()),
+                None => (worker.own_inputs(from), &self.pool[actor][..]),
+            };
+            for input in own
+                .into_iter()
+                .chain(envelopes.iter().copied().map(Input::Deliver))
+            {
+                let Some((outcome, _)) = worker.step(from, input).filter(|it| it.1 == self.round)
+                else {
+                    continue;
+                };
+                let step = Step {
+                    from,
+                    event: (actor, input),
+                    outcome,
+                };
+                let effect = self.recorder.effect(&mut worker.cache, &step);
+                if seen.insert((Arc::clone(&step.outcome), effect.clone())) {
+                    if step.outcome.changes_state || !effect.is_empty() {
+                        worker.cache.note(Mark::Changed, step.event);
+                    }
+                    self.all.push((step, effect));
+                }
+            }
+        }
+        self.known
+            .entry((local, envelope))
+            .or_insert(first..self.all.len() as StepId)
+            .clone()
+    }
+
+    fn step(&self, id: StepId) -> &Step {
+        &self.all[id as usize].0
+    }
+
+    fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]> {
+        let (Worker { cache, keys, .. }, effect) = (&mut *self.worker, &self.all[id as usize].1);
+        if effect.is_empty() {
+            return smallvec![history];
+        }
+        let split = || {
+            let members = cache.members(history);
+            let after = |first: &Id| {
+                effect
+                    .iter()
+                    .fold(*first, |it, record| cache.recorded(it, *record))
+            };
+            let later = members.iter().map(after).collect_vec();
+            keys.split(cache, Part::History, &later).into()
+        };
+        self.histories
+            .entry((history, effect.clone()))
+            .or_insert_with(split)
+            .clone()
+    }
+
+    fn forgets(&mut self, _: Id, _: Id) -> bool {
+        false
+    }
+}

@@ -1,0 +1,343 @@
+//! The search by rounds, compared with the search by subsumption.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use itertools::{Itertools, iproduct};
+use quorate_actors::mutants::Code;
+use quorate_actors::{multi_paxos, raft};
+use quorate_checker::check::AnyModel;
+use quorate_checker::report::Engine;
+use quorate_checker::request::Report;
+use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
+use stateright::actor::ActorModel;
+
+use crate::durations::report_of;
+use crate::scripted::Do::*;
+use crate::scripted::On::{self, *};
+use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
+use crate::{assert_contains, property};
+
+const SAFE: &str = "safe";
+
+type Seen = Arc<Mutex<BTreeSet<String>>>;
+
+/// Adds an invariant that notes each pair of states, and each state with each history.
+fn noting<A, H>(model: ActorModel<A, (), H>, seen: &Seen) -> ModelCheck<ActorModel<A, (), H>>
+where
+    A: CheckableActor,
+    H: Clone + std::fmt::Debug + std::hash::Hash + PartialEq + std::marker::Send + Sync + 'static,
+{
+    let seen = Arc::clone(seen);
+    let note = move |text: String| {
+        seen.lock().unwrap().insert(text);
+        true
+    };
+    let (other, view) = (note.clone(), |own: &A::State| format!("{own:?}"));
+    ModelCheck::new(model).invariant("noted", |it| {
+        it.each_pair(view, move |one, two| note(format!("{one} {two}")))
+            .each_actor(view, move |own, history| {
+                other(format!("{own} {history:?}"))
+            })
+    })
+}
+
+/// Rounds must meet all that subsumption meets, and may only leave a verdict undecided.
+#[track_caller]
+fn compared<A, H>(
+    case: &str,
+    make: impl Fn(&Seen) -> ModelCheck<PartialSynchrony<A, (), H>>,
+) -> Report
+where
+    A: CheckableActor,
+    H: Clone + std::fmt::Debug + std::hash::Hash + PartialEq + std::marker::Send + Sync + 'static,
+{
+    let [real, met] = [(); 2].map(|()| Seen::default());
+    let [exact, rounds] =
+        [make(&real), make(&met).by_rounds()].map(|it| report_of(&it, Search::Automatic));
+    assert!(
+        real.lock().unwrap().is_subset(&met.lock().unwrap()),
+        "{case}"
+    );
+    for it in rounds
+        .properties
+        .iter()
+        .filter(|it| it.holds.is_some() && it.kind != "reduction")
+    {
+        assert_eq!(
+            it.holds,
+            property(&exact, it.name).holds,
+            "{case}: {}",
+            it.name
+        );
+    }
+    rounds
+}
+
+/// Three actors, whose states 0 to 5 seldom leave their pair downwards.
+fn random_model(random: &mut fastrand::Rng) -> Scripts {
+    let restarts = random.bool();
+    let actor = |me: usize| {
+        let mut rules = BTreeMap::from([((0, Start), vec![Set(0)])]);
+        for (state, on) in iproduct!(0..6, (0..4).map(On::Message).chain([Timer(0)])) {
+            let least = if random.u8(..) == 0 { 0 } else { state & !1 };
+            let next = random.u8(least..6.min(state + 3));
+            let possible = [
+                (30, vec![Become(next), Save]),
+                (
+                    35,
+                    vec![Send((me + random.usize(1..3)) % 3, random.u8(..4))],
+                ),
+                (10, vec![Set(0)]),
+            ];
+            let factor = 1 + u8::from(on == Timer(0));
+            rules.insert(
+                (state, on),
+                possible
+                    .into_iter()
+                    .filter(|it| random.u8(..100) < factor * it.0)
+                    .flat_map(|it| it.1)
+                    .collect(),
+            );
+        }
+        Scripted(rules)
+    };
+    let model = lossy((0..3).map(actor)).max_crashes(restarts.into());
+    match random.u8(..5) {
+        0 => model.record_msg_out(|_, _, it| (*it.msg > 1).then(|| [*it.msg].into())),
+        // These records do nothing at some histories.
+        1 => model.record_msg_in(|_, all, it| {
+            (all.len() == usize::from(*it.msg)).then(|| all | &[*it.msg].into())
+        }),
+        2 => model.record_msg_out(|_, all, it| all.is_empty().then(|| [*it.msg].into())),
+        _ => model.record_msg_in(|_, all, it| (*it.msg > 1).then(|| all | &[*it.msg].into())),
+    }
+}
+
+fn compare_random(seeds: std::ops::Range<u64>) {
+    let mut cases = BTreeSet::new();
+    for seed in seeds {
+        let report = compared(&format!("seed {seed}"), |seen| {
+            let random = &mut fastrand::Rng::with_seed(seed);
+            let model = random_model(random);
+            let [one, two, keys] = [(); 3].map(|()| random.u32(1..6));
+            let mut rounds = [(); 3].map(|()| random.u64(..9));
+            rounds[usize::from(random.u8(..8) == 0)..].sort_unstable();
+            noting(model, seen)
+                .invariant(SAFE, |it| {
+                    it.each_pair(|own| *own, move |a, b| (*a, *b) != (one, two))
+                })
+                .witness("all", |it| it.all_actors(move |own| *own >= one))
+                .every_change("step", move |before, after| (*before, *after) != (one, two))
+                .partial_synchrony()
+                .rounds(move |own| rounds[*own as usize / 2], move |own| own % keys)
+                .history_key(move |all| all.len() % one as usize)
+        });
+        match report.rounds.as_ref().unwrap() {
+            note if note.contains("lowers the round") => _ = cases.insert(("lowers", None)),
+            note if note.contains("order of") => _ = cases.insert(("order", None)),
+            _ => cases.extend([SAFE, "all", "step"].map(|it| (it, property(&report, it).holds))),
+        }
+    }
+    let decided = iproduct!([SAFE, "all", "step"], [Some(false), Some(true)]);
+    for case in decided.chain([("lowers", None), ("order", None), (SAFE, None)]) {
+        assert!(cases.contains(&case), "{case:?} is not in {cases:?}");
+    }
+}
+
+#[test]
+fn random_hints_on_random_models_lose_no_state_and_give_no_wrong_verdict() {
+    compare_random(0..150);
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn many_random_hints_on_random_models_lose_no_state_and_give_no_wrong_verdict() {
+    compare_random(150..4000);
+}
+
+#[test]
+fn rounds_lose_no_state_of_either_log() {
+    let (mut terms, mut ballots) = (raft::Size::default(), multi_paxos::Size::default());
+    (terms.commands, ballots.commands) = (0, 1);
+    let is_heartbeat = |it: &_| *it == quorate::raft::Timer::Heartbeat;
+    let raft = compared("Raft", |seen| {
+        let check = noting(raft::model(terms, Code::default()), seen).partial_synchrony();
+        check
+            .bound(|it| it.term <= 2)
+            .postpone("heartbeats", is_heartbeat)
+            .rounds(|it| it.term, |it| it.log.clone())
+    });
+    let multi_paxos = compared("Multi-Paxos", |seen| {
+        let check = noting(multi_paxos::model(ballots, Code::default()), seen).partial_synchrony();
+        check
+            .bound(|it| it.promised <= 2)
+            .postpone("heartbeats", is_heartbeat)
+            .rounds(|it| it.promised, |it| it.log.clone())
+    });
+    assert_eq!(
+        [raft, multi_paxos].map(|it| it.rounds.unwrap()),
+        ["finished up to round 2"; 2]
+    );
+}
+
+/// Each state is its own round and key. No actor may reach state 1.
+fn checked(model: Scripts) -> Report {
+    compared("", |seen| {
+        let check = noting(model.clone(), seen)
+            .invariant(SAFE, |it| it.each_actor(|own| *own, |own, _| *own != 1));
+        check
+            .partial_synchrony()
+            .rounds(|own| (*own).into(), |own| *own)
+    })
+}
+
+/// At its timeout, it enters this state, and sends it to the first actor.
+fn announcing(state: u8) -> Scripted {
+    script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(state), Send(0, state)]),
+    ])
+}
+
+#[test]
+fn a_message_of_a_later_round_reaches_an_earlier_round() {
+    let report = checked(lossy([
+        script(&[(0, Message(5), &[Become(1)])]),
+        announcing(5),
+    ]));
+    assert_eq!(
+        property(&report, SAFE)
+            .counterexample
+            .as_ref()
+            .unwrap()
+            .steps
+            .len(),
+        2
+    );
+    assert_contains(&report.rounds.unwrap(), &["finished"]);
+}
+
+#[test]
+fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
+    let pair = || lossy([announcing(2), announcing(3)]);
+    for (model, why) in [
+        (pair().max_crashes(1), "lowers the round from 2 to 0"),
+        (
+            pair().record_msg_out(|_, all, it| all.is_empty().then(|| [*it.msg].into())),
+            "depends on the order",
+        ),
+        // In a sorted run, message 2 never changes the history.
+        (
+            pair().record_msg_out(|_, all, it| {
+                (*it.msg == 3 || !all.is_empty()).then(|| all | &[*it.msg].into())
+            }),
+            "depends on the order",
+        ),
+    ] {
+        assert_contains(&checked(model).rounds.unwrap(), &["not used", why]);
+    }
+    let model = pair().within_boundary(|_, it| it.actor_states[0] <= it.actor_states[1]);
+    let report = compared("boundary", |seen| {
+        noting(model.clone(), seen)
+            .ignore_network()
+            .partial_synchrony()
+            .rounds(|own| (*own).into(), |_| ())
+    });
+    assert_contains(&report.rounds.unwrap(), &["not used", "boundary"]);
+}
+
+#[test]
+fn an_undecided_verdict_names_the_coarse_key_or_the_missing_scope() {
+    let chooser = script(&[
+        (0, Start, &[Choose(0, 1)]),
+        (0, Random(0), &[Become(1)]),
+        (0, Random(1), &[Become(2), Send(1, 0)]),
+    ]);
+    let follower = script(&[
+        (0, Message(0), &[Become(3), Set(0)]),
+        (3, Timer(0), &[Become(10)]),
+    ]);
+    let check = ModelCheck::new(lossy([chooser, follower]))
+        .invariant(SAFE, |it| {
+            it.each_pair(|own| *own, |one, other| (*one, *other) != (1, 10))
+        })
+        .always("whole", |_, _| true)
+        .partial_synchrony();
+    let [exact, coarse] = [1, 99].map(|width| {
+        check
+            .clone()
+            .rounds(|own| (own / 10).into(), move |own| own / width)
+            .by_rounds()
+            .check()
+    });
+    assert_eq!(
+        [&exact, &coarse].map(|it| property(it, SAFE).holds),
+        [Some(true), None]
+    );
+    assert_contains(
+        &property(&coarse, SAFE).reason.concat(),
+        &["no real run", "key"],
+    );
+    assert_contains(
+        &property(&exact, "whole").reason.concat(),
+        &["ModelCheck::invariant"],
+    );
+}
+
+#[test]
+fn a_search_that_a_limit_stops_says_what_holds_for_the_finished_rounds() {
+    let counter = script(&[(0, Start, &[Set(0)]), (ANY, Timer(0), &[Increment, Set(0)])]);
+    let check = noting(lossy([counter]), &Seen::default()).partial_synchrony();
+    let report = check
+        .rounds(|own| (*own).into(), |_| ())
+        .by_rounds()
+        .state_limit(10)
+        .check();
+    let verdict = property(&report, "noted");
+    assert_eq!(
+        (verdict.holds, &verdict.reason[0][..]),
+        (
+            None,
+            "No run violates it while all actors are in round 4 or below."
+        )
+    );
+}
+
+#[test]
+fn the_results_of_rounds_do_not_depend_on_the_number_of_threads() {
+    let mut size = raft::Size::default();
+    size.rounds = true;
+    let results = [1, 3].map(|threads| {
+        let mut settings = Settings::default();
+        settings.options.threads = threads;
+        let report = raft::check(size, Code::default()).check_with(
+            ("", String::new(), ().into()),
+            Engine::Quorate,
+            &settings,
+        );
+        assert_eq!(report.unchecked.len(), 2);
+        format!("{:?}", (report.states, report.properties))
+    });
+    assert!(results.iter().all_equal());
+}
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn a_false_alarm_from_old_acknowledgements_is_undecided_and_names_the_message() {
+    struct CountsOldAnswers;
+    impl quorate::raft::Rules for CountsOldAnswers {
+        fn counts_answer(&self, _: u64, _: u64) -> bool {
+            true
+        }
+    }
+    let mut size = raft::Size::default();
+    (size.rounds, size.terms, size.commands) = (true, 3, 0);
+    let report = raft::check(size, Code::with_rules(&CountsOldAnswers)).check();
+    let verdict = property(&report, "Leader Completeness");
+    assert_eq!(verdict.holds, None);
+    assert_contains(
+        &verdict.reason.concat(),
+        &["from another round", "Appended"],
+    );
+}
