@@ -863,7 +863,7 @@ fn a_step_property_says_that_it_is_checked_only_before_stabilisation() {
     let case = pair(&[(0, 0, TICK, &[Become(1)])], keeps(0, 1));
     let report = from_tuples(&case.with(
         "steps",
-        quorate_system::scoped::process_steps(All, |_, _, _| true),
+        quorate_system::scoped::process_steps(All, |_, _| true),
     ));
     assert_eq!(
         property(&report, "steps").reason,
