@@ -316,7 +316,7 @@ fn the_results_of_rounds_do_not_depend_on_the_number_of_threads() {
             Engine::Quorate,
             &settings,
         );
-        assert_eq!(report.unchecked.len(), 2);
+        assert_eq!(report.unchecked[2..], ["safety after stabilisation"]);
         format!("{:?}", (report.states, report.properties))
     });
     assert!(results.iter().all_equal());
@@ -339,5 +339,23 @@ fn a_false_alarm_from_old_acknowledgements_is_undecided_and_names_the_message() 
     assert_contains(
         &verdict.reason.concat(),
         &["from another round", "Appended"],
+    );
+}
+
+#[test]
+fn a_pool_that_keeps_growing_ends_the_search_by_rounds() {
+    // Each actor answers only its first message, but the pool offers it every later one too.
+    let actor = |other: usize, state: u8| {
+        let answers =
+            (0..250).map(|it| ((0, Message(it)), vec![Become(state), Send(other, it + 1)]));
+        Scripted(
+            answers
+                .chain([((0, Start), vec![Send(other, 0)])])
+                .collect(),
+        )
+    };
+    assert_contains(
+        &checked(lossy([actor(1, 2), actor(0, 3)])).rounds.unwrap(),
+        &["not used", "keep sending"],
     );
 }

@@ -28,10 +28,12 @@ where
         round: impl Fn(&A::State) -> u64 + Send + Sync + 'static,
         key: impl Fn(&A::State) -> K + Send + Sync + 'static,
     ) -> Self {
+        let history_key = self.check.round_hints.take().map(|it| it.history_key);
         self.check.round_hints = Some(RoundHints {
             round: reader(round),
             key: reader(move |state| ErasedState::new(key(state))),
-            history_key: reader(|history: &H| ErasedState::new(history.clone())),
+            history_key: history_key
+                .unwrap_or_else(|| reader(|history: &H| ErasedState::new(history.clone()))),
         });
         self
     }

@@ -314,6 +314,13 @@ impl<M: Checkable> Runner for Check<M> {
                     .properties
                     .is_none_or(|all| all.contains(it))
             }));
+            if self
+                .phases
+                .as_ref()
+                .is_some_and(|it| !(it.throughout)(&self.model).is_empty())
+            {
+                report.check.unchecked.push("safety after stabilisation");
+            }
             return report;
         }
         let settings = &self.choices.applied_to(&request.settings);

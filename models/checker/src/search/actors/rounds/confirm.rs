@@ -65,6 +65,7 @@ impl Guide {
         steps: &mut RoundSteps<'_>,
         mut own: StartSearch,
         target: &Target<'_>,
+        monitor: &Monitor<'_>,
     ) -> Result<(), Declined> {
         let Worker { cache, keys, .. } = &mut *steps.worker;
         let (wanted, property) = match *target {
@@ -88,6 +89,9 @@ impl Guide {
         let (mut sources, mut queue, mut judged) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
         let mut expansions_max = usize::MAX;
         while own.search.expanded < expansions_max && own.expand(steps)? {
+            if own.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
+                return Ok(());
+            }
             for &(step, to) in &own.edges {
                 at(&mut sources, to).push((own.parent.id, step));
                 if steps.step(step).outcome.violated & property != 0 {

@@ -59,7 +59,7 @@ pub fn search(
     results.decide(unscoped, &Finding::Open(NO_SCOPE.to_owned(), None));
     let mut end = End::Exhausted;
     for merges in [true, false] {
-        if end == End::Exhausted && (merges || results.open != 0) {
+        if end == End::Exhausted && results.open != 0 {
             end = Pass::new((plan, &monitor, publish), own, &mut results, merges).run(workers)?;
         }
     }

@@ -1,6 +1,6 @@
 //! Searches the rounds in order. It returns to an earlier round whenever the pool gives that a new step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use itertools::Itertools;
@@ -29,6 +29,9 @@ use crate::search::synchronous::{Mask, each};
 const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
+
+/// More returns to one round suggest that pooled messages cause new ones without end.
+const RETURNS_MAX: usize = 64;
 
 pub struct Results {
     findings: Vec<Finding<Script>>,
@@ -159,6 +162,18 @@ impl<'a> Pass<'a> {
             .finished
             .filter(|_| clear != 0 && !matches!(end, End::Found))
         {
+            if !self.recorder.is_affordable(
+                self.pool.histories(),
+                self.monitor,
+                end != End::Exhausted,
+            ) {
+                self.results.finished = None;
+                return Ok(if end == End::Exhausted {
+                    End::Memory
+                } else {
+                    end
+                });
+            }
             self.recorder.check_commutation(workers)?;
             let partial = |it| {
                 Finding::Open(
@@ -195,6 +210,7 @@ impl<'a> Pass<'a> {
             .min()
             .unwrap_or(0);
         let (mut pending, mut initial) = (BTreeSet::from([first]), Traced::default());
+        let mut returns = BTreeMap::new();
         initial.add(&keys.of_tuple(cache, &tuple), 0);
         loop {
             let searched = self.layers.last().map(|it| it.round);
@@ -221,6 +237,13 @@ impl<'a> Pass<'a> {
                     .extract_if(.., |it| it.round >= round)
                     .map(|it| it.round),
             );
+            if Some(round) <= searched
+                && *returns.entry(round).and_modify(|it| *it += 1).or_insert(1) > RETURNS_MAX
+            {
+                return Err(Declined(format!(
+                    "later rounds keep sending new messages to round {round}"
+                )));
+            }
             pending.remove(&round);
             let mut layer = self.layer(round, &initial);
             if let Some(end) = self.search_round(workers, &mut layer)? {
@@ -400,7 +423,7 @@ impl<'a> Pass<'a> {
                 RoundSteps::new(self.own, layer.round, &layer.pool, self.recorder.clone());
             let tuple = layer.starts.tuples.get(start as u32);
             let search = StartSearch::new(&mut steps, tuple, self.merges)?;
-            guide.add(&mut steps, search, &target)?;
+            guide.add(&mut steps, search, &target, self.monitor)?;
             (target, start) = (Target::Start(tuple), layer.starts.parents[start]);
         }
         match guide.follow(self.own, (self.plan, self.monitor), property)? {

@@ -19,7 +19,11 @@ use crate::search::actors::ids::network::HISTORY;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Part, Record};
 use crate::search::actors::model::scopes::Round;
+use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
+
+/// This many pairs of a history and an effect take a few seconds.
+const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The records of a step, without the inert ones at both ends.
 pub type Effect = SmallVec<[Record; 2]>;
@@ -105,6 +109,18 @@ impl Recorder {
             .iter()
             .for_each(|it| _ = self.set_inert(cache, *it, false));
         !wrong.is_empty()
+    }
+
+    /// Whether the check of commutation fits into memory, and is quick if a limit `has_stopped` the search.
+    pub fn is_affordable(
+        &self,
+        histories: usize,
+        monitor: &Monitor<'_>,
+        has_stopped: bool,
+    ) -> bool {
+        let pairs = histories * self.effects.len();
+        pairs * size_of::<Option<Id>>() <= monitor.settings.options.memory_max
+            && (!has_stopped || pairs <= QUICK_PAIRS_MAX)
     }
 
     pub fn check_commutation(&self, workers: &mut [Worker]) -> Result<(), Declined> {

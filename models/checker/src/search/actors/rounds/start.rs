@@ -69,11 +69,13 @@ impl StartSearch {
         steps: &mut RoundSteps<'_>,
         has_network: bool,
     ) -> Result<(), Declined> {
-        let (search, cache) = (&self.search, steps.cache());
+        let (search, cache) = (&self.search, &mut steps.worker.cache);
         let tuple = map_tuple(&search.tuple, |_, id| cache.first_member(id));
-        let slots = bits::members(&search.network).take_while(|_| has_network);
+        let slots = bits::members(&search.network);
         let envelopes = slots
             .map(|it| search.moves.envelopes[it as usize])
+            .chain(steps.pool.iter().flatten().copied())
+            .take_while(|_| has_network)
             .collect_vec();
         match cache.model.judge((&tuple, &envelopes), &[], 0) {
             (true, _) => Ok(()),

@@ -56,7 +56,7 @@ pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,
     /// By receiver.
-    pool: &'a [Vec<Id>],
+    pub pool: &'a [Vec<Id>],
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
