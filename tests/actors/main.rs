@@ -7,6 +7,7 @@ use serde_json::Value;
 
 mod check;
 mod explore;
+mod sample;
 mod spawn;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_quorate-actors");
@@ -76,6 +77,15 @@ fn bad_arguments_are_refused_with_their_cause() {
         ),
         ("check paxos --stateright", "--engine stateright-bfs"),
         ("check 2pc --threads 0", "--threads"),
+        (
+            "sample raft --delay-ms 40..30",
+            "from the least to the longest",
+        ),
+        ("sample raft --delay-ms NaN", "number of milliseconds"),
+        ("sample raft --down 2", "tolerates no set of 2"),
+        ("sample raft --property blue", "a leader exists"),
+        ("sample raft --election-max-milliseconds 1", "is below"),
+        ("sample 2pc --runs 1 --plot no/where.svg", "cannot write"),
         ("explore raft --mutant nothing", "unknown mutant"),
         ("explore raft --address nowhere", "nowhere"),
         ("spawn raft --port 65535", "no room for 3 processes"),

@@ -22,6 +22,7 @@ mod program;
 mod restrictions;
 mod rounds;
 mod same_search;
+mod sampling;
 mod scopes;
 mod scripted;
 mod searches;

@@ -17,10 +17,16 @@ use quorate::protocol::{
     DiskState, Driver, HoldBack, Input, Outside, Permutation, Permute, ProcessId, Protocol,
     RecordOf,
 };
-use quorate::timing::{Durations, Timeouts};
+use quorate::timing::Timeouts;
 use quorate_checker::{IdPermutation, Renaming};
 use serde::{Deserialize, Serialize};
-use stateright::actor::{Actor, Envelope, Id, Network, Out};
+use stateright::actor::{Actor, Envelope, Id, Out};
+
+pub(crate) mod code;
+pub(crate) mod slow_disk;
+
+pub use code::Code;
+use code::{Bug, Stepped};
 
 /// A message of a model, which carries the protocol's own types.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
@@ -45,16 +51,13 @@ pub type MessageOf<P> =
 pub struct Node<P: Protocol> {
     pub(crate) protocol: P,
     me: ProcessId,
-    /// Whether a process in this state takes a request. This keeps repeated requests finite.
-    admits: Admits<P>,
+    admits: fn(&P::State, &P::Request) -> bool,
     timeouts: Arc<dyn Settings<P>>,
-    /// These plant a bug before and after a step. They do nothing unless the user asks for a mutant.
-    tamper: Tamper<P>,
-    retime: Retime<P>,
+    /// It does nothing unless the user asks for a mutant.
+    bug: Bug<P>,
 }
 
-/// The durations of a protocol's timers.
-pub(crate) trait Settings<P: Protocol>:
+trait Settings<P: Protocol>:
     Timeouts<P::State, P::Timer> + Debug + RefUnwindSafe + Send + Sync
 {
 }
@@ -64,29 +67,13 @@ impl<P: Protocol, T> Settings<P> for T where
 {
 }
 
-/// The timers that a step sets or cancels, in order. A timer that is cancelled has no range.
-pub(crate) type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
-
-type Admits<P> = fn(&<P as Protocol>::State, &<P as Protocol>::Request) -> bool;
-pub(crate) type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// Sees the state before the step, and the ranges after it.
-pub(crate) type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
-pub(crate) type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
-
-/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants) changes it.
-pub struct Code<P: Protocol, R: ?Sized + 'static> {
-    pub(crate) rules: &'static R,
-    pub(crate) tamper: Tamper<P>,
-    pub(crate) retime: Retime<P>,
-}
-
 /// The id of the client.
 pub(crate) fn client(protocol: &impl Protocol) -> Id {
     Id::from(protocol.processes())
 }
 
 /// The names of the processes and of the client.
-pub(crate) fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
+pub fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
     nodes
         .iter()
         .map(Node::name)
@@ -94,29 +81,21 @@ pub(crate) fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
         .collect()
 }
 
-/// The client's requests as envelopes.
-pub(crate) fn envelopes<P: Protocol>(
-    protocol: &P,
+/// The client's requests to these nodes, as envelopes.
+pub fn envelopes<P: Protocol>(
+    nodes: &[Node<P>],
     requests: impl Iterator<Item = (ProcessId, P::Request)>,
 ) -> Vec<Envelope<MessageOf<P>>> {
     let envelopes = requests.map(|(to, request)| Envelope {
-        src: client(protocol),
+        src: Id::from(nodes.len()),
         dst: Id::from(to.index()),
         msg: Message::Request(request),
     });
     envelopes.collect()
 }
 
-/// A network that duplicates and reorders, with the client's requests in flight.
-pub(crate) fn network<P: Protocol>(
-    protocol: &P,
-    requests: impl Iterator<Item = (ProcessId, P::Request)>,
-) -> Network<MessageOf<P>> {
-    Network::new_unordered_duplicating(envelopes(protocol, requests))
-}
-
-/// Replaces the ids of processes in all of a protocol's values.
-pub(crate) fn renamed<P, H>(renaming: Renaming<Node<P>, H>) -> Renaming<Node<P>, H>
+/// Replaces the ids of processes in all of a protocol's values, for `interchangeable_by`.
+pub fn renamed<P, H>(renaming: Renaming<Node<P>, H>) -> Renaming<Node<P>, H>
 where
     P: Protocol<
             State: Permute,
@@ -144,12 +123,12 @@ where
 }
 
 impl<P: Protocol + Clone> Node<P> {
-    /// One actor for each process.
-    pub(crate) fn all<R: ?Sized>(
+    /// One actor for each process. A process takes a request only if it `admits` it in its state,
+    /// which keeps the effect of repeated requests finite.
+    pub fn all(
         protocol: &P,
-        admits: Admits<P>,
-        timeouts: impl Settings<P> + 'static,
-        code: &Code<P, R>,
+        admits: fn(&P::State, &P::Request) -> bool,
+        timeouts: impl Timeouts<P::State, P::Timer> + Debug + RefUnwindSafe + Send + Sync + 'static,
     ) -> Vec<Self> {
         let timeouts: Arc<dyn Settings<P>> = Arc::new(timeouts);
         let node = |me| Self {
@@ -157,8 +136,7 @@ impl<P: Protocol + Clone> Node<P> {
             me,
             admits,
             timeouts: Arc::clone(&timeouts),
-            tamper: code.tamper,
-            retime: code.retime,
+            bug: Bug::none(),
         };
         (0..)
             .map(ProcessId)
@@ -168,46 +146,77 @@ impl<P: Protocol + Clone> Node<P> {
     }
 
     /// Steps the process, and makes its records durable.
-    fn step(&self, state: &mut Cow<P::State>, mut input: Input<P>, out: &mut Out<Self>) {
+    fn step(&self, state: P::State, input: Input<P>, out: &mut Out<Self>) -> Stepped<P> {
         let Self { protocol, me, .. } = self;
+        // An actor reads its storage only at a start. Later, the disk is derived from the state.
+        let mut disk = match &input {
+            Input::Start(recovered) => recovered.clone(),
+            _ => protocol.durable(&state),
+        };
         let mut driver = Driver {
-            state: state.as_ref().clone(),
+            state,
             hold_back: HoldBack::new(),
         };
-        (self.tamper)(&mut driver.state, &mut input);
-        // An actor reads its storage only at a start. Later, the disk is derived from the state.
-        let disk = match &input {
-            Input::Start(recovered) => recovered.clone(),
-            _ => protocol.durable(&driver.state),
-        };
-        let mut commands = Commands {
-            out,
-            client: client(protocol),
-            disk,
-            timers: Vec::new(),
-        };
-        driver.step(protocol, *me, input.clone(), &mut commands);
+        let mut commands = self.commands(&mut disk, out);
+        driver.step(protocol, *me, input, &mut commands);
         driver.all_durable(protocol, *me, &mut commands);
         assert_eq!(
-            commands.disk,
+            *commands.disk,
             protocol.durable(&driver.state),
             "a record is missing"
         );
-        // A timer's range depends on the state after the step.
-        let range = |timer: &P::Timer| self.timeouts.range(&driver.state, timer);
-        let timers = commands.timers.into_iter();
-        let mut timers =
-            Vec::from_iter(timers.map(|(it, is_set)| (it.clone(), is_set.then(|| range(&it)))));
-        (self.retime)(state, &input, &mut timers, &range);
+        commands.finish(driver.state)
+    }
+
+    fn handle(&self, state: &mut Cow<P::State>, input: Input<P>, out: &mut Out<Self>) {
+        let stepped = self
+            .bug
+            .around(state, input, &*self.timeouts, |state, input| {
+                self.step(state, input, out)
+            });
+        Self::apply(stepped, state, out);
+    }
+
+    /// `None` if the process does not take the message.
+    fn input(&self, state: &P::State, src: Id, msg: MessageOf<P>) -> Option<Input<P>> {
+        let from = ProcessId(usize::from(src) as u16);
+        match msg {
+            Message::Peer(message) => Some(Input::Receive { from, message }),
+            Message::Request(request) if (self.admits)(state, &request) => {
+                Some(Input::Submit(request))
+            }
+            Message::Request(_) | Message::Output(_) => None,
+        }
+    }
+
+    fn commands<'a>(&'a self, disk: &'a mut P::Durable, out: &'a mut Out<Self>) -> Commands<'a, P> {
+        Commands {
+            node: self,
+            out,
+            disk,
+            timers: Vec::new(),
+        }
+    }
+
+    /// Stateright expects an unchanged state to stay borrowed.
+    fn apply((next, timers): Stepped<P>, state: &mut Cow<P::State>, out: &mut Out<Self>) {
         for (timer, range) in timers {
             match range {
                 Some(range) => out.set_timer(timer, *range.start()..*range.end()),
                 None => out.cancel_timer(timer),
             }
         }
-        if driver.state != **state {
-            *state = Cow::Owned(driver.state);
+        if next != **state {
+            *state = Cow::Owned(next);
         }
+    }
+}
+
+impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
+    /// Plants the part of a bug that is outside the [rules](Self::rules).
+    pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
+        nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
+        nodes
     }
 }
 
@@ -220,7 +229,7 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 
     fn on_start(&self, _: Id, disk: &Option<P::Durable>, out: &mut Out<Self>) -> P::State {
         let mut state = Cow::Owned(self.protocol.initial(self.me));
-        self.step(
+        self.handle(
             &mut state,
             Input::Start(disk.clone().unwrap_or_default()),
             out,
@@ -236,18 +245,13 @@ impl<P: Protocol + Clone> Actor for Node<P> {
         msg: Self::Msg,
         out: &mut Out<Self>,
     ) {
-        let from = ProcessId(usize::from(src) as u16);
-        match msg {
-            Message::Peer(message) => self.step(state, Input::Receive { from, message }, out),
-            Message::Request(request) if (self.admits)(state, &request) => {
-                self.step(state, Input::Submit(request), out);
-            }
-            Message::Request(_) | Message::Output(_) => {}
+        if let Some(input) = self.input(state, src, msg) {
+            self.handle(state, input, out);
         }
     }
 
     fn on_timeout(&self, _: Id, state: &mut Cow<P::State>, timer: &P::Timer, out: &mut Out<Self>) {
-        self.step(state, Input::Timeout(timer.clone()), out);
+        self.handle(state, Input::Timeout(timer.clone()), out);
     }
 
     fn name(&self) -> String {
@@ -258,10 +262,24 @@ impl<P: Protocol + Clone> Actor for Node<P> {
 /// Turns the effects that the driver releases into Stateright's commands.
 struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
-    client: Id,
-    disk: P::Durable,
+    node: &'a Node<P>,
+    disk: &'a mut P::Durable,
     /// Each timer, and whether it is set or cancelled.
     timers: Vec<(P::Timer, bool)>,
+}
+
+impl<P: Protocol + Clone> Commands<'_, P> {
+    /// A timer's range depends on the state after the step.
+    fn finish(self, state: P::State) -> Stepped<P> {
+        let timers = self.timers.iter().map(|(it, is_set)| {
+            (
+                it.clone(),
+                is_set.then(|| self.node.timeouts.range(&state, it)),
+            )
+        });
+        let timers = timers.collect();
+        (state, timers)
+    }
 }
 
 impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
@@ -270,7 +288,8 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 
     fn emit(&mut self, output: P::Output) {
-        self.out.send(self.client, Message::Output(output));
+        self.out
+            .send(client(&self.node.protocol), Message::Output(output));
     }
 
     fn set_timer(&mut self, timer: P::Timer) {
@@ -295,11 +314,5 @@ impl<M: Debug, R: Debug, O: Debug> Debug for Message<M, R, O> {
             Self::Request(request) => request.fmt(f),
             Self::Output(output) => output.fmt(f),
         }
-    }
-}
-
-impl<P: Protocol, R: ?Sized> Debug for Code<P, R> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Code").finish_non_exhaustive()
     }
 }

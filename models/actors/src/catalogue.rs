@@ -3,15 +3,19 @@
 //! This module is public for Quorate's programs, and may change in any release.
 
 use std::net::SocketAddrV4;
+use std::time::Duration;
 
 use clap::{Args, Command, FromArgMatches, Subcommand};
 use itertools::Itertools;
 use quorate::protocol::Protocol;
+use quorate_checker::Sampling;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
+use quorate_checker::report::SampleReport;
 use serde_json::{Value, json};
 
-use crate::mutants::{self, Code, Mutant};
+use crate::mutants::{self, Code, Mutant, delays};
+use crate::sampling::{has_leader, sample};
 use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, sizes, two_phase_commit};
@@ -52,6 +56,28 @@ pub struct Names {
     pub command: &'static str,
     /// For people.
     pub heading: &'static str,
+}
+
+/// The sample that `cargo actors` takes of a model.
+#[derive(Debug)]
+pub struct SampledLine {
+    /// The flags of its size.
+    pub size: &'static str,
+    /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
+    pub within: Duration,
+    /// A bug that misses that time, with the property.
+    pub mutant: MutantSummary,
+}
+
+impl SampledLine {
+    /// The demanded quantile.
+    pub const PERCENT: f64 = 95.0;
+
+    /// Selects the line's property, and demands its quantile.
+    pub fn apply_to(&self, settings: &mut Sampling) {
+        (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
+        settings.property = vec![self.mutant.breaks.to_owned()];
+    }
 }
 
 /// The values that the flags of a size have by default.
@@ -119,7 +145,8 @@ impl Model {
     }
 
     /// The same model at another size.
-    fn at(&self, flags: &str) -> Self {
+    #[must_use]
+    pub fn at(&self, flags: &str) -> Self {
         let words = ["", self.names().command]
             .into_iter()
             .chain(flags.split_whitespace());
@@ -266,7 +293,7 @@ impl Model {
         | Self::Paxos(Flags { mutant, .. })
         | Self::Raft(Flags { mutant, .. })
         | Self::MultiPaxos(Flags { mutant, .. })) = self;
-        let known = self.mutants();
+        let known = [self.mutants(), vec![self.sampled_line().mutant]].concat();
         let find = |name: &str| {
             let names = known.iter().map(|it| it.mutant).join(", ");
             let unknown = || UsageError(format!("unknown mutant: {name:?}; the model has {names}"));
@@ -282,12 +309,30 @@ impl Model {
     fn code<P: Protocol, R: ?Sized>(
         &self,
         mutants: Vec<Mutant<P, R>>,
+        sampled: Mutant<P, R>,
     ) -> Result<Code<P, R>, UsageError>
     where
         Code<P, R>: Default,
     {
+        if let Self::Raft(Flags {
+            size: raft::Size { settings, .. },
+            ..
+        })
+        | Self::MultiPaxos(Flags {
+            size: multi_paxos::Size { settings, .. },
+            ..
+        }) = self
+            && settings.election_max() < settings.timeouts().election
+        {
+            return Err(UsageError(
+                "--election-max-milliseconds is below --election-milliseconds".to_owned(),
+            ));
+        }
         let name = self.mutant()?.map(|it| it.mutant);
-        let chosen = mutants.into_iter().find(|it| Some(it.name) == name);
+        let chosen = mutants
+            .into_iter()
+            .chain([sampled])
+            .find(|it| Some(it.name) == name);
         Ok(chosen.map(|it| it.code).unwrap_or_default())
     }
 
@@ -300,15 +345,99 @@ impl Model {
         Ok(match self {
             Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
                 flags.size,
-                self.code(mutants::two_phase_commit())?,
+                self.code(mutants::two_phase_commit(), delays::two_phase_commit())?,
             )),
-            Self::Paxos(flags) => Box::new(paxos::check(flags.size, self.code(mutants::paxos())?)),
-            Self::Raft(flags) => Box::new(raft::check(flags.size, self.code(mutants::raft())?)),
+            Self::Paxos(flags) => Box::new(paxos::check(
+                flags.size,
+                self.code(mutants::paxos(), delays::paxos())?,
+            )),
+            Self::Raft(flags) => Box::new(raft::check(
+                flags.size,
+                self.code(mutants::raft(), delays::raft())?,
+            )),
             Self::MultiPaxos(flags) => Box::new(multi_paxos::check(
                 flags.size(),
-                self.code(mutants::multi_paxos())?,
+                self.code(mutants::multi_paxos(), delays::multi_paxos())?,
             )),
         })
+    }
+
+    /// Its sample in `cargo actors`.
+    pub fn sampled_line(&self) -> SampledLine {
+        fn line<P: Protocol, R: ?Sized>(
+            model: &Model,
+            mutant: Mutant<P, R>,
+            within: u64,
+        ) -> SampledLine {
+            SampledLine {
+                size: mutant.size,
+                within: Duration::from_millis(within),
+                mutant: model.summaries(&[mutant]).remove(0),
+            }
+        }
+        match self {
+            Self::TwoPhaseCommit(_) => line(self, delays::two_phase_commit(), 4500),
+            Self::Paxos(_) => line(self, delays::paxos(), 1000),
+            Self::Raft(_) => line(self, delays::raft(), 6000),
+            Self::MultiPaxos(_) => line(self, delays::multi_paxos(), 1000),
+        }
+    }
+
+    /// Samples runs with delays, in which each sync takes this time.
+    ///
+    /// # Errors
+    ///
+    /// If it has no such mutant, or a setting is invalid.
+    pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
+        match self {
+            Self::TwoPhaseCommit(flags) => sample(
+                two_phase_commit::check(
+                    flags.size,
+                    self.code(mutants::two_phase_commit(), delays::two_phase_commit())?,
+                ),
+                settings,
+                sync,
+            ),
+            Self::Paxos(flags) => sample(
+                paxos::check(flags.size, self.code(mutants::paxos(), delays::paxos())?),
+                settings,
+                sync,
+            ),
+            Self::Raft(Flags { size, .. }) => {
+                let check = raft::check(*size, self.code(mutants::raft(), delays::raft())?);
+                sample(
+                    check.liveness(has_leader(size.servers, raft::leads)),
+                    settings,
+                    sync,
+                )
+            }
+            Self::MultiPaxos(flags) => {
+                let check = multi_paxos::check(
+                    flags.size(),
+                    self.code(mutants::multi_paxos(), delays::multi_paxos())?,
+                );
+                sample(
+                    check.liveness(has_leader(flags.size.servers, multi_paxos::leads)),
+                    settings,
+                    sync,
+                )
+            }
+        }
+    }
+
+    /// Its processes in words.
+    pub fn processes(&self) -> String {
+        match self {
+            Self::TwoPhaseCommit(flags) => counted(flags.size.participants, "participant"),
+            Self::Paxos(flags) => counted(flags.size.acceptors, "acceptor"),
+            Self::Raft(Flags { size, .. }) => {
+                counted(size.servers, "server") + &options(size.settings, false, false)
+            }
+            Self::MultiPaxos(flags) => {
+                counted(flags.size.servers, "server")
+                    + &options(flags.size().settings, false, false)
+            }
+        }
     }
 
     /// Its actors, on the addresses that `addresses` gives to so many processes.
@@ -325,20 +454,29 @@ impl Model {
             Self::TwoPhaseCommit(flags) => {
                 let model = two_phase_commit::model(
                     flags.size,
-                    self.code(mutants::two_phase_commit()).map_err(text)?,
+                    self.code(mutants::two_phase_commit(), delays::two_phase_commit())
+                        .map_err(text)?,
                 );
                 Cluster::new(&model, &addresses(model.actors.len())?)
             }
             Self::Paxos(flags) => {
-                let model = paxos::model(flags.size, self.code(mutants::paxos()).map_err(text)?);
+                let model = paxos::model(
+                    flags.size,
+                    self.code(mutants::paxos(), delays::paxos()).map_err(text)?,
+                );
                 Cluster::new(&model, &addresses(model.actors.len())?)
             }
             Self::Raft(flags) => {
-                let model = raft::model(flags.size, self.code(mutants::raft()).map_err(text)?);
+                let model = raft::model(
+                    flags.size,
+                    self.code(mutants::raft(), delays::raft()).map_err(text)?,
+                );
                 Cluster::new(&model, &addresses(model.actors.len())?)
             }
             Self::MultiPaxos(flags) => {
-                let code = self.code(mutants::multi_paxos()).map_err(text)?;
+                let code = self
+                    .code(mutants::multi_paxos(), delays::multi_paxos())
+                    .map_err(text)?;
                 let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
                 // Without a bound on ballots, any server may lead, so each gets every command.

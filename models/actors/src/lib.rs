@@ -1,8 +1,8 @@
 //! Two-phase commit, Paxos, Raft and Multi-Paxos as Stateright actor models, checked for safety and
 //! liveness.
 //!
-//! Read [`adapter`] first. It turns the code that Quorate's nodes run into a Stateright `Actor`. Then
-//! read [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`], each of which has one whole model.
+//! Begin with [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`]. Each explains its algorithm,
+//! and states its properties. [`adapter`] turns the code that Quorate's nodes run into a Stateright `Actor`.
 //!
 //! `cargo actors` checks all four. A program can check one, also with Stateright's own search:
 //!
@@ -16,6 +16,26 @@
 //! check.for_stateright().checker().spawn_bfs().join().assert_properties(); // safety and witnesses
 //! check.assert_properties(); // also liveness
 //! ```
+//!
+//! Each model file uses only public items, so you can copy it into your own package and edit it.
+//!
+//! # Assumptions
+//!
+//! **Until the system stabilises**, the network loses, duplicates and reorders messages, processes
+//! restart, and timers fire at any moment. Heartbeats and a learner's inquiries wait, unless
+//! `--early-timers` is given. A bound limits the terms, the ballots or the coordinator's restarts.
+//! `max_crashes` limits only how many processes are down at once. That excludes no violation of safety,
+//! because a process that is down behaves like a slow one.
+//!
+//! **From then on**, nothing fails, the bound is lifted, and each message is delivered once. Timers
+//! expire within the nodes' ranges. Messages take no time, so votes do not split: `cargo actors sample`
+//! adds delays. From five servers on, each link keeps its order. Liveness is checked in these runs, also
+//! if a minority of the servers or acceptors stays down. So is safety, with fewer than five servers.
+//!
+//! The logs have no snapshots, reads, sessions or membership changes. `cargo models` checks those.
+
+// The model files name this crate as a copy of them would.
+extern crate self as quorate_actors;
 
 use quorate_checker::{ModelCheck, PartialSynchrony};
 
@@ -26,6 +46,7 @@ pub mod multi_paxos;
 pub mod mutants;
 pub mod paxos;
 pub mod raft;
+mod sampling;
 pub mod settings;
 mod sizes;
 pub mod spawn;

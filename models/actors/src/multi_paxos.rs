@@ -1,17 +1,30 @@
 //! Multi-Paxos: one ballot for all slots of a log (Lamport, *Paxos Made Simple*, §3).
 //!
-//! Every server is a proposer, an acceptor and a learner, and the servers own the ballots in turn. The
-//! client gives its commands to the ballots' owners in turn, so that they compete for the first slot.
-//! There are no snapshots, reads or sessions: `cargo models` checks those.
+//! Each slot of the log is one instance of [Paxos](crate::paxos), and every server is a proposer,
+//! an acceptor and a learner. The servers own the ballots in turn. A server that hears from no leader runs
+//! phase 1 of its next ballot once, for all slots that it has not committed. With the promises of a
+//! majority, it leads. In each slot, it adopts the reported vote with the highest ballot.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
-//! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
-//! `--early-timers` is given. Safety is checked in these runs, up to a bound on ballots.
+//! Each new command then needs only phase 2. A slot is chosen once a majority has voted for it in one
+//! ballot. Unlike in Raft, any server can lead, because phase 1 brings it the entries that it lacks.
 //!
-//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
-//! Timers expire within the nodes' ranges. Messages take no time, so candidates do not duel. From five
-//! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
-//! of the servers stays down. So is safety, with fewer than five servers.
+//! ```text
+//! candidate ── Prepare(ballot, first slot) ────────────▶ acceptor
+//!           ◀─ Promise(ballot, votes) or Rejected ──────
+//! leader    ── Accept(ballot, slots, entries, commit) ─▶ acceptor
+//!           ◀─ Accepted, Missing or Rejected ───────────
+//! ```
+//!
+//! The handlers are in `src/multi_paxos/`: [`candidate.rs`], [`leader.rs`], [`acceptor.rs`] and
+//! [`learner.rs`]. Each of their decisions is one of the [`Rules`].
+//!
+//! In this model, the client gives its commands to different servers, so that they compete for the first
+//! slot. The [assumptions](crate#assumptions) are those of all four models.
+//!
+//! [`candidate.rs`]: ../../src/quorate/multi_paxos/candidate.rs.html
+//! [`leader.rs`]: ../../src/quorate/multi_paxos/leader.rs.html
+//! [`acceptor.rs`]: ../../src/quorate/multi_paxos/acceptor.rs.html
+//! [`learner.rs`]: ../../src/quorate/multi_paxos/learner.rs.html
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,18 +34,210 @@ use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{Entry, Limits, Proposal, Register, Request, Timer};
+use quorate_actors::Check;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names};
+use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
-use stateright::actor::{ActorModel, Envelope, LossyNetwork};
-
-use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network};
-use crate::settings::{CLIENT_RETRY, LogSettings};
+use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
 
 type Server = paxos::State<Register>;
+
+/// The actors in their environment.
+pub fn model(
+    size: Size,
+    code: Code<MultiPaxos, dyn Rules>,
+) -> ActorModel<Node<MultiPaxos>, (), History> {
+    // The window is as small as possible, so that a leader which leaks it blocks the next command.
+    let limits = Limits {
+        in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: MESSAGE_BYTES_MAX,
+        ..Limits::default()
+    };
+    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
+    let mut protocol = protocol.expect("there is a server").by_rules(code.rules);
+    if size.settings.deployed {
+        protocol = protocol.deployed(&size.settings.timeouts());
+    }
+    let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
+    let requests = owners.cycle().zip((1..=size.commands).map(propose));
+    let nodes = code.planted(Node::all(&protocol, admits, size.settings));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
+    ActorModel::new((), History::default())
+        .actors(nodes)
+        .init_network(network)
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(minority(size).max(1))
+        .record_msg_out(record)
+}
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
+    let model = model(size, code).record_msg_in(record_request);
+    let (names, servers) = (names(&model.actors), model.actors.len());
+    let new_command = size.commands.wrapping_add(1);
+    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let new_requests = envelopes(&model.actors, new_requests);
+
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
+        .actor_names(names)
+        .invariant("one value in each slot", |it| it.history(agreement))
+        .invariant("only proposed values", |it| it.history(validity))
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .witness("all servers apply all commands", |it| {
+            it.all_actors(move |own| own.applied.machine.0.len() == usize::from(size.commands))
+        });
+    if size.ballots > 1 && servers > 1 && size.commands > 0 {
+        check = check.witness("a new leader adopts a value", |it| {
+            it.some_actor(has_adopted, |has, _| *has)
+        });
+    }
+
+    let mut check = check
+        .partial_synchrony()
+        .resolution(size.settings.resolution())
+        .bound(move |server| target_ballot(server, size) <= size.ballots.into())
+        .liveness(
+            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+                .within(deadline(size))
+                .tolerating(minority(size), 0..servers),
+        )
+        .liveness(
+            Liveness::eventually_always(
+                "all running servers apply a new command",
+                move |running| has_applied(running, new_command),
+            )
+            .with_client(CLIENT_RETRY, new_requests)
+            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .tolerating(minority(size), 0..servers),
+        );
+    if servers >= 5 {
+        // The orders of the deliveries between two timeouts are too many.
+        check = check.ordered_links();
+    } else if !size.early_safety {
+        check = check.safety_after_stabilisation();
+    }
+    if !size.early_timers {
+        // Early heartbeats multiply the states.
+        check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
+    }
+    with_hints(check, size)
+}
+
+// The client and the history
+
+/// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
+pub type History = BTreeSet<(Slot, Entry<u8>)>;
+
+fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> Option<History> {
+    let Message::Output(Output::Chosen { first, entries }) = sent.msg else {
+        return None;
+    };
+    let chosen = (*first..).zip(entries.batches().flat_map(|batch| batch.to_vec()));
+    Some(history.iter().cloned().chain(chosen).collect())
+}
+
+/// The history lists each command that a leader has taken under slot 0, which no log uses.
+const SUBMITTED: Slot = 0;
+
+fn record_request(
+    _: &(),
+    history: &History,
+    taken: Envelope<&MessageOf<MultiPaxos>>,
+) -> Option<History> {
+    let Message::Request(Request::Propose(proposals)) = taken.msg else {
+        return None;
+    };
+    let &[Proposal::Command { origin, command }] = &proposals[..] else {
+        return None;
+    };
+    Some(history | &History::from([(SUBMITTED, Entry::Command { origin, command })]))
+}
+
+/// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
+fn admits(server: &Server, request: &Request<Register>) -> bool {
+    let is_logged = (server.log.votes()).any(
+        |(_, _, it)| matches!(it, Entry::Command { command, .. } if *request == propose(*command)),
+    );
+    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
+}
+
+fn propose(command: u8) -> Request<Register> {
+    let origin = None;
+    Request::Propose(vec![Proposal::Command { origin, command }])
+}
+
+fn minority(size: Size) -> usize {
+    usize::from(size.servers - 1) / 2
+}
+
+pub(crate) fn leads(server: &Server) -> bool {
+    matches!(server.role, Role::Leader(_))
+}
+
+/// The ballot that the bound limits. A new pre-candidate counts as being in its next ballot, because a
+/// bound may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
+fn target_ballot(server: &Server, size: Size) -> Ballot {
+    match server.role {
+        // Its only pre-vote is its own.
+        Role::PreCandidate(votes) if let Ok(own) = votes.iter().exactly_one() => {
+            Published.ballot(server.promised, own, size.servers.into())
+        }
+        _ => server.promised,
+    }
+}
+
+// Safety (§2.1)
+
+fn chosen(history: &History) -> impl Iterator<Item = &(Slot, Entry<u8>)> {
+    history.iter().filter(|(slot, _)| *slot != SUBMITTED)
+}
+
+/// No two servers ever report different values for one slot.
+fn agreement(history: &History) -> bool {
+    chosen(history).map(|(slot, _)| slot).all_unique()
+}
+
+/// Each chosen value is a command that some leader has taken from the client.
+fn validity(history: &History) -> bool {
+    chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
+}
+
+/// Phase 1 has given a leader votes for slots that it has not committed yet.
+fn has_adopted(server: &Server) -> bool {
+    matches!(&server.role, Role::Leader(own) if own.recovered > server.commit)
+}
+
+// Liveness
+
+/// A ballot may be rejected, and the next one wins. A heartbeat then spreads the commit index. As deployed,
+/// an old leader first takes four timeouts to step down, and each failed ballot doubles the timeouts.
+fn deadline(size: Size) -> Duration {
+    let timeouts = size.settings.timeouts();
+    let ballots = 2 * size.settings.election_max();
+    timeouts.heartbeat
+        + match size.settings.deployed {
+            true => 4 * timeouts.election + ballots * (1 << size.ballots.min(4)),
+            false => ballots,
+        }
+}
+
+/// There is a leader. Every running server has promised its ballot, and has committed its whole log.
+/// That log need not have a command, because the network may lose every request.
+fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
+    let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
+        return false;
+    };
+    (running.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
+}
+
+fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
+    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
+}
 
 /// The size of the model.
 #[derive(Args, Clone, Copy, Debug, Serialize)]
@@ -63,212 +268,31 @@ pub struct Size {
     pub settings: LogSettings,
 }
 
-/// The entries that servers have reported as chosen, with their slots. A crash does not erase them.
-pub type History = BTreeSet<(Slot, Entry<u8>)>;
-
-fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> Option<History> {
-    let Message::Output(Output::Chosen { first, entries }) = sent.msg else {
-        return None;
-    };
-    let chosen = (*first..).zip(entries.batches().flat_map(|batch| batch.to_vec()));
-    Some(history.iter().cloned().chain(chosen).collect())
-}
-
-/// The slots of a log begin at 1. [`check`] keeps the commands that a leader has taken in this one.
-const SUBMITTED: Slot = 0;
-
-fn record_request(
-    _: &(),
-    history: &History,
-    taken: Envelope<&MessageOf<MultiPaxos>>,
-) -> Option<History> {
-    let Message::Request(Request::Propose(proposals)) = taken.msg else {
-        return None;
-    };
-    let &[Proposal::Command { origin, command }] = &proposals[..] else {
-        return None;
-    };
-    Some(history | &History::from([(SUBMITTED, Entry::Command { origin, command })]))
-}
-
-/// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
-fn admits(server: &Server, request: &Request<Register>) -> bool {
-    let is_logged = (server.log.votes()).any(
-        |(_, _, it)| matches!(it, Entry::Command { command, .. } if *request == propose(*command)),
-    );
-    leads(server) && matches!(request, Request::Propose(_)) && !is_logged
-}
-
-fn propose(command: u8) -> Request<Register> {
-    let origin = None;
-    Request::Propose(vec![Proposal::Command { origin, command }])
-}
-
-/// The actors in their environment.
-pub fn model(
-    size: Size,
-    code: Code<MultiPaxos, dyn Rules>,
-) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // Slots that are never freed then block the next command.
-    let limits = Limits {
-        in_flight_messages_max: size.commands.max(1).into(),
-        message_bytes_max: crate::spawn::MESSAGE_BYTES_MAX,
-        ..Limits::default()
-    };
-    let protocol = paxos::MultiPaxos::new(size.servers.into(), limits);
-    let mut protocol = protocol.expect("there is a server").by_rules(code.rules);
-    let timeouts = size.settings.timeouts();
-    if size.settings.deployed {
-        protocol = protocol.deployed(&timeouts);
-    }
-    let owners = (0..size.servers.min(size.ballots).into()).map(ProcessId);
-    let requests = owners.cycle().zip((1..=size.commands).map(propose));
-    ActorModel::new((), History::default())
-        .actors(Node::all(&protocol, admits, timeouts, &code))
-        .init_network(network(&protocol, requests))
-        .lossy_network(LossyNetwork::Yes)
-        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
-        .max_crashes(minority(size).max(1))
-        .record_msg_out(record)
-}
-
-/// The model with its properties and bounds.
-pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos, History> {
-    let model = model(size, code).record_msg_in(record_request);
-    let (names, servers) = (names(&model.actors), model.actors.len());
-    let new_command = size.commands.wrapping_add(1);
-    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
-    let new_requests = envelopes(&model.actors[0].protocol, new_requests);
-
-    let mut check = ModelCheck::new(model)
-        .stop_early(true)
-        .actor_names(names)
-        .invariant("one value in each slot", |it| it.history(agreement))
-        .invariant("only proposed values", |it| it.history(validity))
-        // Witnesses show that the bounds leave room for the interesting runs.
-        .witness("all servers apply all commands", |it| {
-            it.all_actors(move |own| own.applied.machine.0.len() == usize::from(size.commands))
-        });
-    if size.ballots > 1 && servers > 1 && size.commands > 0 {
-        check = check.witness("a new leader adopts a value", |it| {
-            it.some_actor(has_adopted, |has, _| *has)
-        });
-    }
-
-    let mut check = check
-        .partial_synchrony()
-        .resolution(size.settings.resolution())
-        .bound(move |server| target_ballot(server, size) <= size.ballots.into())
-        .spent(is_spent)
+/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos, History> {
+    let check = check
+        // A server ignores these responses from now on, so the search can forget them.
+        .spent(|server, message| {
+            use paxos::Message::{Accepted, Missing, Promise, Rejected};
+            let is_candidate = matches!(server.role, Role::Candidate(_));
+            let (ballot, is_awaited) = match *message {
+                Message::Peer(Promise { ballot, .. }) => (ballot, is_candidate),
+                Message::Peer(Accepted { ballot, .. } | Missing { ballot, .. }) => {
+                    (ballot, leads(server))
+                }
+                Message::Peer(Rejected { ballot }) => (ballot, false),
+                _ => return false,
+            };
+            ballot < server.promised || ballot == server.promised && !is_awaited
+        })
+        // Later ballots observe only the votes and what is committed.
         .rounds(
             |server| server.promised,
             |server| (server.log.clone(), server.commit),
-        )
-        .liveness(
-            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
-                .within(deadline(size))
-                .tolerating(minority(size), 0..servers),
-        )
-        .liveness(
-            Liveness::eventually_always(
-                "all running servers apply a new command",
-                move |running| has_applied(running, new_command),
-            )
-            .with_client(CLIENT_RETRY, new_requests)
-            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
-            .tolerating(minority(size), 0..servers),
         );
-    if servers >= 5 {
-        // The orders of the deliveries between two timeouts are too many.
-        check = check.ordered_links();
-    } else if !size.early_safety {
-        check = check.safety_after_stabilisation();
-    }
     if size.rounds {
-        check = check.by_rounds();
+        check.by_rounds()
+    } else {
+        check
     }
-    match size.early_timers {
-        true => check,
-        // Early heartbeats multiply the states.
-        false => check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat),
-    }
-}
-
-fn minority(size: Size) -> usize {
-    usize::from(size.servers - 1) / 2
-}
-
-fn leads(server: &Server) -> bool {
-    matches!(server.role, Role::Leader(_))
-}
-
-/// A new pre-candidate counts for its next ballot, so that the bound disables its timeout and no delivery.
-fn target_ballot(server: &Server, size: Size) -> Ballot {
-    match server.role {
-        // Its only pre-vote is its own.
-        Role::PreCandidate(votes) if let Ok(own) = votes.iter().exactly_one() => {
-            Published.ballot(server.promised, own, size.servers.into())
-        }
-        _ => server.promised,
-    }
-}
-
-fn chosen(history: &History) -> impl Iterator<Item = &(Slot, Entry<u8>)> {
-    history.iter().filter(|(slot, _)| *slot != SUBMITTED)
-}
-
-fn agreement(history: &History) -> bool {
-    chosen(history).map(|(slot, _)| slot).all_unique()
-}
-
-fn validity(history: &History) -> bool {
-    chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
-}
-
-fn has_adopted(server: &Server) -> bool {
-    matches!(&server.role, Role::Leader(own) if own.recovered > server.commit)
-}
-
-/// The responses that a server ignores from now on, so that the search can forget them. The checker
-/// verifies this by delivering them to every later state of the server.
-fn is_spent(server: &Server, message: &MessageOf<MultiPaxos>) -> bool {
-    use paxos::Message::{Accepted, Missing, Promise, Rejected};
-    let is_over = |ballot, waits: bool| (ballot, waits) < (server.promised, true);
-    match *message {
-        Message::Peer(Promise { ballot, .. }) => {
-            is_over(ballot, matches!(server.role, Role::Candidate(_)))
-        }
-        Message::Peer(Accepted { ballot, .. } | Missing { ballot, .. }) => {
-            is_over(ballot, leads(server))
-        }
-        Message::Peer(Rejected { ballot }) => is_over(ballot, false),
-        _ => false,
-    }
-}
-
-// Liveness
-
-/// A ballot may be rejected, and the next one wins. A heartbeat then spreads the commit index. As deployed,
-/// an old leader first takes four timeouts to step down, and each failed ballot doubles the timeouts.
-fn deadline(size: Size) -> Duration {
-    let timeouts = size.settings.timeouts();
-    let ballots = 2 * *timeouts.of_server(false, &Timer::Election).end();
-    timeouts.heartbeat
-        + match size.settings.deployed {
-            true => 4 * timeouts.election + ballots * (1 << size.ballots.min(4)),
-            false => ballots,
-        }
-}
-
-/// There is a leader. Every running server has promised its ballot, and has committed its whole log.
-/// That log need not have a command, because the network may lose every request.
-fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
-    let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
-        return false;
-    };
-    (running.iter()).all(|(_, it)| (it.promised, it.commit) == (leader.promised, leader.log.last()))
-}
-
-fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
-    (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
 }

@@ -1,71 +1,50 @@
 //! Single-decree Paxos (Lamport, *Paxos Made Simple*, 2001).
 //!
-//! The client gives each proposer its own value: A, B, and so on. One learner counts the votes.
+//! Proposers compete to have one value chosen by the acceptors. In phase 1, a proposer picks a new
+//! *ballot*. Each acceptor promises to vote in no lower ballot, and reports its last vote. Once a majority
+//! has promised, the proposer adopts the reported vote with the highest ballot. It keeps its own value only
+//! if there is none.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any
-//! process may restart any number of times, and the proposers' timers fire at any moment. The
-//! learner's timer waits, unless `--early-timers` is given. Safety is checked in these runs, up to
-//! a bound on ballots.
+//! In phase 2, it asks the acceptors to vote for that value. A value is *chosen* once a majority has voted
+//! for it in one ballot. Any two majorities overlap, so every higher ballot adopts a chosen value. A
+//! rejected proposer waits for a random time, so that its rival can finish.
 //!
-//! **From then on**, nothing fails, ballots have no bound, and each message is delivered once.
-//! Timers expire within the nodes' ranges. Messages take no time, so proposers do not duel. Safety
-//! and liveness are checked in these runs, also if a minority of the acceptors and all proposers but
-//! one stay down.
+//! ```text
+//! proposer ── Prepare(ballot) ────────────────────────▶ acceptor
+//!          ◀─ Promise(ballot, last vote) or Rejected ──
+//!          ── Accept(ballot, value) ──────────────────▶
+//!          ◀─ Accepted or Rejected ────────────────────          ── Accepted ─▶ learner
+//! ```
+//!
+//! The handlers are in `src/paxos/`: [`proposer.rs`], [`acceptor.rs`] and [`learner.rs`]. Each of their
+//! decisions is one of the [`Rules`].
+//!
+//! In this model, the client gives each proposer its own value: A, B, and so on. The
+//! [assumptions](crate#assumptions) are those of all four models.
+//!
+//! [`proposer.rs`]: ../../src/quorate/paxos/proposer.rs.html
+//! [`acceptor.rs`]: ../../src/quorate/paxos/acceptor.rs.html
+//! [`learner.rs`]: ../../src/quorate/paxos/learner.rs.html
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 use clap::Args;
 use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
+use quorate_actors::Check;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
+use quorate_actors::settings::PaxosSettings;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
-use stateright::actor::{ActorModel, Envelope, LossyNetwork};
-
-use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network, renamed};
-use crate::settings::PaxosSettings;
+use stateright::actor::{ActorModel, Envelope, LossyNetwork, Network};
 
 /// The protocol that the nodes run, with letters as values.
 pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 
 const LEARNERS: usize = 1;
-
-/// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Competing proposers
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=26))]
-    pub proposers: u8,
-    /// Acceptors
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
-    pub acceptors: u8,
-    /// The most ballots of each proposer before stabilisation
-    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
-    pub ballots: u8,
-    /// Let the learner also inquire before stabilisation
-    #[arg(long)]
-    pub early_timers: bool,
-    /// Check safety only before stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: PaxosSettings,
-}
-
-/// The values that any process has reported as chosen. A crash does not erase them.
-pub type Chosen = BTreeSet<char>;
-
-fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Option<Chosen> {
-    match envelope.msg {
-        Message::Output(Output::Chosen(value)) => Some(chosen | &Chosen::from([*value])),
-        _ => None,
-    }
-}
 
 /// The actors in their environment.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
@@ -75,16 +54,12 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
     // A proposer ignores or refuses a repeated request by itself.
     let admits = |_: &_, _: &_| true;
+    let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
     ActorModel::new((), Chosen::new())
-        .actors(Node::all(
-            &protocol,
-            admits,
-            size.settings.timeouts(),
-            &code,
-        ))
-        .init_network(network(&protocol, requests))
+        .actors(nodes)
+        .init_network(network)
         .lossy_network(LossyNetwork::Yes)
-        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
         .max_crashes((minority(size) + usize::from(size.proposers) - 1).max(1))
         .record_msg_out(record)
 }
@@ -93,11 +68,8 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
 pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let model = model(size, code);
     let names = names(&model.actors);
-    let acceptors = model.actors[0]
-        .protocol
-        .acceptors()
-        .map(|it| it.index())
-        .collect_vec();
+    let proposers = 0..usize::from(size.proposers);
+    let acceptors = proposers.end..proposers.end + usize::from(size.acceptors);
 
     let mut check = ModelCheck::new(model)
         .stop_early(true)
@@ -122,9 +94,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
         !is_proposed(running) || is_decided(running)
     });
-    // The proposers have the first ids.
-    let proposers = 0..usize::from(size.proposers);
-    let minorities = acceptors.iter().copied().combinations(minority(size));
+    let minorities = acceptors.clone().combinations(minority(size));
     for (survivor, minority) in iproduct!(proposers.clone(), minorities) {
         let others = proposers.clone().filter(|it| *it != survivor);
         let down = others.chain(minority).collect_vec();
@@ -136,13 +106,10 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
     let mut check = check
         .partial_synchrony()
         .with_durations()
-        // Proposers are not interchangeable, because their ids order their ballots.
-        .interchangeable_by(acceptors.clone(), renamed)
         .bound(move |state| {
             let ballot = proposer(state).and_then(Proposer::ballot);
             ballot.is_none_or(|ballot| ballot.round <= size.ballots.into())
         })
-        .spent(is_spent)
         .liveness(
             Liveness::leads_to(
                 "a proposed value leads to a decision",
@@ -150,16 +117,28 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
                 is_decided,
             )
             .within(deadline(size))
-            .tolerating(minority(size), acceptors),
+            .tolerating(minority(size), acceptors.clone()),
         )
         .liveness(survives.within(deadline(size)));
     if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
-    match size.early_timers {
-        true => check,
+    if !size.early_timers {
         // Early inquiries multiply the states.
-        false => check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire),
+        check = check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire);
+    }
+    with_hints(check, acceptors)
+}
+
+// The client and the history
+
+/// The values that any process has reported as chosen. A crash does not erase them.
+pub type Chosen = BTreeSet<char>;
+
+fn record(_: &(), chosen: &Chosen, envelope: Envelope<&MessageOf<Paxos>>) -> Option<Chosen> {
+    match envelope.msg {
+        Message::Output(Output::Chosen(value)) => Some(chosen | &Chosen::from([*value])),
+        _ => None,
     }
 }
 
@@ -177,24 +156,6 @@ fn proposer(state: &State<char>) -> Option<&Proposer<char>> {
 /// The value that a proposer has received from the client. It is on the proposer's disk.
 fn proposal(state: &State<char>) -> Option<char> {
     proposer(state)?.campaign.map(|(_, value)| value)
-}
-
-/// The responses that a proposer ignores from now on, so that the search can forget them. The checker
-/// verifies this by delivering them to every later state of the proposer.
-fn is_spent(state: &State<char>, message: &MessageOf<Paxos>) -> bool {
-    use quorate::paxos::Message::{Promise, Rejected};
-    let (
-        State::Proposer(own),
-        Message::Peer(it @ (Promise { ballot, .. } | Rejected { ballot, .. })),
-    ) = (state, message)
-    else {
-        return false;
-    };
-    let is_awaited = matches!(
-        (&own.progress, it),
-        (Progress::Preparing { .. }, _) | (Progress::Accepting { .. }, Rejected { .. })
-    );
-    Some(*ballot) < own.ballot() || Some(*ballot) == own.ballot() && !is_awaited
 }
 
 // Safety (§2.1)
@@ -244,4 +205,52 @@ fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
     };
     let mut proposers = running.iter().filter_map(|(_, state)| proposer(state));
     proposers.all(|it| it.campaign.is_none() || it.progress == Progress::Decided { value: *value })
+}
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Competing proposers
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=26))]
+    pub proposers: u8,
+    /// Acceptors
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
+    pub acceptors: u8,
+    /// The most ballots of each proposer before stabilisation
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
+    pub ballots: u8,
+    /// Let the learner also inquire before stabilisation
+    #[arg(long)]
+    pub early_timers: bool,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: PaxosSettings,
+}
+
+/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+fn with_hints(check: Check<Paxos, Chosen>, acceptors: Range<usize>) -> Check<Paxos, Chosen> {
+    check
+        // Proposers are not interchangeable, because their ids order their ballots.
+        .interchangeable_by(acceptors, renamed)
+        // A proposer ignores these responses from now on, so the search can forget them.
+        .spent(|state, message| {
+            use quorate::paxos::Message::{Promise, Rejected};
+            let Some(own) = proposer(state) else {
+                return false;
+            };
+            let is_preparing = matches!(own.progress, Progress::Preparing { .. });
+            let is_accepting = matches!(own.progress, Progress::Accepting { .. });
+            let (ballot, is_awaited) = match *message {
+                Message::Peer(Promise { ballot, .. }) => (ballot, is_preparing),
+                Message::Peer(Rejected { ballot, .. }) => (ballot, is_preparing || is_accepting),
+                _ => return false,
+            };
+            own.ballot()
+                .is_some_and(|current| ballot < current || ballot == current && !is_awaited)
+        })
 }

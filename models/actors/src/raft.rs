@@ -1,16 +1,30 @@
 //! Raft's election and log replication (Ongaro and Ousterhout, 2014).
 //!
-//! All servers compete, and the client sends each command to every server. There are no snapshots,
-//! reads, sessions or membership changes: `cargo models` checks those.
+//! Time is divided into *terms*, each with at most one leader. A server that hears from no leader begins
+//! the next term, and asks for votes. Each server has one vote in a term, and gives it only to a candidate
+//! whose log is at least as up to date as its own. A majority of the votes makes a leader.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages, any server
-//! may restart any number of times, and election timers fire at any moment. Heartbeats wait, unless
-//! `--early-timers` is given. Safety is checked in these runs, up to a bound on terms.
+//! The leader appends each command to its log, and sends it to the followers. A follower accepts entries
+//! only if its log matches at the preceding entry, and deletes any that conflict. The leader commits an
+//! entry of its own term once a majority has it, and that also commits all earlier entries. Any two
+//! majorities overlap, so every later leader has every committed entry.
 //!
-//! **From then on**, nothing fails, terms have no bound, and each message is delivered once.
-//! Timers expire within the nodes' ranges. Messages take no time, so votes do not split. From five
-//! servers on, each link also keeps its order. Liveness is checked in these runs, also if a minority
-//! of the servers stays down. So is safety, with fewer than five servers.
+//! ```text
+//! candidate ── RequestVote(term, last entry) ─────────────────▶ voter
+//!           ◀─ Vote(term, granted) ────────────────────────────
+//! leader    ── AppendEntries(term, previous, entries, commit) ▶ follower
+//!           ◀─ Appended(term, matched) or NotAppended ─────────
+//! ```
+//!
+//! The handlers are in `src/raft/`: [`election.rs`], [`replication.rs`] and [`commitment.rs`]. Each of
+//! their decisions is one of the [`Rules`].
+//!
+//! In this model, all servers compete, and the client sends each command to every server. The
+//! [assumptions](crate#assumptions) are those of all four models.
+//!
+//! [`election.rs`]: ../../src/quorate/raft/election.rs.html
+//! [`replication.rs`]: ../../src/quorate/raft/replication.rs.html
+//! [`commitment.rs`]: ../../src/quorate/raft/commitment.rs.html
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -21,13 +35,12 @@ use quorate::protocol::ProcessId;
 use quorate::raft::{
     self, Entry, Index, Limits, Output, Proposal, Register, Request, Role, Rules, Term, Timer,
 };
+use quorate_actors::Check;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
+use quorate_actors::settings::{CLIENT_RETRY, LogSettings, MESSAGE_BYTES_MAX};
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
-use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
-
-use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, envelopes, names, network, renamed};
-use crate::settings::{CLIENT_RETRY, LogSettings};
+use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
 /// The protocol that the nodes run. `Register` keeps every command that it has applied.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
@@ -35,38 +48,99 @@ pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 type Server = raft::State<Register>;
 type Log = raft::Log<u8>;
 
-/// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Competing servers
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
-    pub servers: u8,
-    /// Terms before stabilisation
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
-    pub terms: u8,
-    /// Different commands of the client
-    #[arg(long, default_value_t = 1)]
-    pub commands: u8,
-    /// Let leaders also send heartbeats before stabilisation
-    #[arg(long)]
-    pub early_timers: bool,
-    /// Send one entry in each message
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub single_entries: bool,
-    /// Check only safety, one term at a time, which reaches far larger sizes
-    #[arg(long)]
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub rounds: bool,
-    /// Check safety only before stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: LogSettings,
+/// The actors in their environment.
+pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
+    // The window is as small as possible, so that a leader which leaks it blocks the next command.
+    let limits = Limits {
+        in_flight_messages_max: size.commands.max(1).into(),
+        message_bytes_max: if size.single_entries {
+            1
+        } else {
+            MESSAGE_BYTES_MAX
+        },
+        ..Limits::default()
+    };
+    let mut protocol =
+        Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
+    if size.settings.deployed {
+        protocol = protocol.deployed(&size.settings.timeouts());
+    }
+    let requests = iproduct!(0..size.servers, 1..=size.commands)
+        .map(|(server, command)| (ProcessId(server.into()), propose(command)));
+    let nodes = code.planted(Node::all(&protocol, admits, size.settings));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
+    ActorModel::new((), History::default())
+        .actors(nodes)
+        .init_network(network)
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(minority(size).max(1))
+        .record_msg_out(record)
 }
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
+    let model = model(size, code);
+    let (names, servers) = (names(&model.actors), model.actors.len());
+    let new_command = size.commands.wrapping_add(1);
+    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
+    let new_requests = envelopes(&model.actors, new_requests);
+
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
+        .actor_names(names)
+        .invariant("Election Safety", |it| it.history(election_safety))
+        .every_change("Leader Append-Only", leader_append_only)
+        .invariant("Log Matching", |it| it.each_pair(log, log_matching))
+        .invariant("Leader Completeness", |it| {
+            it.each_actor(leader, leader_completeness)
+        })
+        .invariant("State Machine Safety", |it| {
+            it.history(commits_agree).each_pair(applied, machines_agree)
+        })
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .witness("all servers apply all commands", |it| {
+            it.all_actors(move |own| {
+                own.commit > 0 && applied(own).0.len() == usize::from(size.commands)
+            })
+        });
+    if size.terms > 1 && servers > 2 {
+        check = check.witness("a log conflicts with a committed entry", |it| {
+            it.some_actor(log, has_conflict)
+        });
+    }
+
+    let mut check = check
+        .partial_synchrony()
+        .resolution(size.settings.resolution())
+        .bound(move |server| target_term(server) <= size.terms.into())
+        .liveness(
+            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
+                .within(deadline(size))
+                .tolerating(minority(size), 0..servers),
+        )
+        .liveness(
+            Liveness::eventually_always(
+                "all running servers apply a new command",
+                move |running| has_applied(running, new_command),
+            )
+            .with_client(CLIENT_RETRY, new_requests)
+            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
+            .tolerating(minority(size), 0..servers),
+        );
+    if servers >= 5 {
+        // The orders of the deliveries between two timeouts are too many.
+        check = check.ordered_links();
+    } else if !size.early_safety {
+        check = check.safety_after_stabilisation();
+    }
+    if !size.early_timers {
+        // Early heartbeats multiply the states.
+        check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
+    }
+    with_hints(check, size)
+}
+
+// The client and the history
 
 /// What the servers have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
@@ -113,138 +187,20 @@ fn propose(command: u8) -> Request<Register> {
     Request::Propose(vec![Proposal::Command { origin, command }])
 }
 
-/// The actors in their environment.
-pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // A slot that is never freed then blocks the next command.
-    let limits = Limits {
-        in_flight_messages_max: size.commands.max(1).into(),
-        message_bytes_max: if size.single_entries {
-            1
-        } else {
-            crate::spawn::MESSAGE_BYTES_MAX
-        },
-        ..Limits::default()
-    };
-    let mut protocol =
-        Raft::with_rules(size.servers.into(), limits, code.rules).expect("there is a server");
-    let timeouts = size.settings.timeouts();
-    if size.settings.deployed {
-        protocol = protocol.deployed(&timeouts);
-    }
-    let requests = iproduct!(0..size.servers, 1..=size.commands)
-        .map(|(server, command)| (ProcessId(server.into()), propose(command)));
-    ActorModel::new((), History::default())
-        .actors(Node::all(&protocol, admits, timeouts, &code))
-        .init_network(network(&protocol, requests))
-        .lossy_network(LossyNetwork::Yes)
-        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
-        .max_crashes(minority(size).max(1))
-        .record_msg_out(record)
-}
-
-/// The model with its properties and bounds.
-pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
-    let model = model(size, code);
-    let (names, servers) = (names(&model.actors), model.actors.len());
-    let new_command = size.commands.wrapping_add(1);
-    let new_requests = (0..size.servers.into()).map(|it| (ProcessId(it), propose(new_command)));
-    let new_requests = envelopes(&model.actors[0].protocol, new_requests);
-
-    let mut check = ModelCheck::new(model)
-        .stop_early(true)
-        .actor_names(names)
-        .invariant("Election Safety", |it| it.history(election_safety))
-        .every_change("Leader Append-Only", leader_append_only)
-        .invariant("Log Matching", |it| it.each_pair(log, log_matching))
-        .invariant("Leader Completeness", |it| {
-            it.each_actor(leader, leader_completeness)
-        })
-        .invariant("State Machine Safety", |it| {
-            it.history(commits_agree).each_pair(applied, machines_agree)
-        })
-        // Witnesses show that the bounds leave room for the interesting runs.
-        .witness("all servers apply all commands", |it| {
-            it.all_actors(move |own| {
-                own.commit > 0 && applied(own).0.len() == usize::from(size.commands)
-            })
-        });
-    if size.terms > 1 && servers > 2 {
-        check = check.witness("a log conflicts with a committed entry", |it| {
-            it.some_actor(log, has_conflict)
-        });
-    }
-
-    let mut check = check
-        .partial_synchrony()
-        .resolution(size.settings.resolution())
-        .bound(move |server| target_term(server) <= size.terms.into())
-        .spent(is_spent)
-        .rounds(|server| server.term, |server| (log(server), server.commit))
-        .history_key(|history| history.committed.clone())
-        .liveness(
-            Liveness::eventually_always("all running servers commit one leader's log", is_settled)
-                .within(deadline(size))
-                .tolerating(minority(size), 0..servers),
-        )
-        .liveness(
-            Liveness::eventually_always(
-                "all running servers apply a new command",
-                move |running| has_applied(running, new_command),
-            )
-            .with_client(CLIENT_RETRY, new_requests)
-            .within(deadline(size) + CLIENT_RETRY + size.settings.timeouts().heartbeat)
-            .tolerating(minority(size), 0..servers),
-        );
-    // As deployed, ids break ties between pre-candidates.
-    if !size.settings.deployed {
-        check = check.interchangeable_by(0..servers, |it| {
-            renamed(it).history(|history, to| History {
-                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
-                ..history.clone()
-            })
-        });
-    }
-    if servers >= 5 {
-        // The orders of the deliveries between two timeouts are too many.
-        check = check.ordered_links();
-    } else if !size.early_safety {
-        check = check.safety_after_stabilisation();
-    }
-    if size.rounds {
-        check = check.by_rounds();
-    }
-    match size.early_timers {
-        true => check,
-        // Early heartbeats multiply the states.
-        false => check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat),
-    }
-}
-
 fn minority(size: Size) -> usize {
     usize::from(size.servers - 1) / 2
 }
 
-fn leads(server: &Server) -> bool {
+pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// A pre-candidate counts for its next term, so that the bound disables its timeout and no delivery.
+/// The term that the bound limits. A pre-candidate counts as being in its next term, because a bound
+/// may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
 fn target_term(server: &Server) -> Term {
-    server.term + Term::from(matches!(server.role, Role::PreCandidate { .. }))
-}
-
-/// The responses that a server ignores from now on, so that the search can forget them. The checker
-/// verifies this by delivering them to every later state of the server.
-fn is_spent(server: &Server, message: &MessageOf<Raft>) -> bool {
-    use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
-    let is_candidate = matches!(server.role, Role::Candidate { .. });
-    match *message {
-        Message::Peer(Vote { term, granted }) => {
-            term < server.term || term == server.term && !(granted && is_candidate)
-        }
-        Message::Peer(StaleTerm { term }) => term <= server.term,
-        Message::Peer(Appended { term, .. } | NotAppended { term, .. }) => term < server.term,
-        _ => false,
+    match server.role {
+        Role::PreCandidate { .. } => server.term + 1,
+        _ => server.term,
     }
 }
 
@@ -258,19 +214,15 @@ fn election_safety(history: &History) -> bool {
 /// A leader never overwrites or deletes entries in its log.
 fn leader_append_only(before: &Server, after: &Server) -> bool {
     let stays_leader = leads(before) && leads(after) && before.term == after.term;
-    !stays_leader
-        || after
-            .log
-            .entries()
-            .take(before.log.entries().count())
-            .eq(before.log.entries())
+    let kept = after.log.entries().take(before.log.entries().count());
+    !stays_leader || kept.eq(before.log.entries())
 }
 
 /// If two logs have an entry with the same index and term, they are identical up to that index.
 fn log_matching(one: &Log, other: &Log) -> bool {
     let pairs = one.entries().zip(other.entries());
-    (pairs.skip_while(|(its, theirs)| its == theirs))
-        .all(|((term, _), (other_term, _))| term != other_term)
+    let mut after_common_prefix = pairs.skip_while(|(its, theirs)| its == theirs);
+    after_common_prefix.all(|((term, _), (other_term, _))| term != other_term)
 }
 
 /// An entry that is committed in a term is in the logs of the leaders of all higher terms.
@@ -284,7 +236,8 @@ fn commits_agree(history: &History) -> bool {
     history
         .committed
         .keys()
-        .is_sorted_by(|one, next| one.0 < next.0)
+        .map(|(index, _)| index)
+        .all_unique()
 }
 
 /// Two servers apply the same commands in the same order.
@@ -318,8 +271,12 @@ fn applied(server: &Server) -> Register {
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
-    let longest = *timeouts.of_server(false, &Timer::Election).end() * back_off;
-    let stepping_down = 4 * timeouts.election * size.settings.deployed.into();
+    let longest = size.settings.election_max() * back_off;
+    let stepping_down = if size.settings.deployed {
+        4 * timeouts.election
+    } else {
+        Duration::ZERO
+    };
     stepping_down + longest * size.servers.max(3).into()
 }
 
@@ -336,4 +293,74 @@ fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
 
 fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
     (running.iter()).all(|(_, it)| it.applied.machine.0.contains(&command))
+}
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Competing servers
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
+    pub servers: u8,
+    /// Terms before stabilisation
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..))]
+    pub terms: u8,
+    /// Different commands of the client
+    #[arg(long, default_value_t = 1)]
+    pub commands: u8,
+    /// Let leaders also send heartbeats before stabilisation
+    #[arg(long)]
+    pub early_timers: bool,
+    /// Send one entry in each message
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub single_entries: bool,
+    /// Check only safety, one term at a time, which reaches far larger sizes
+    #[arg(long)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub rounds: bool,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: LogSettings,
+}
+
+/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
+    // As deployed, ids break ties between pre-candidates.
+    if !size.settings.deployed {
+        check = check.interchangeable_by(0..usize::from(size.servers), |it| {
+            renamed(it).history(|history, to| History {
+                leaders: (history.leaders.iter().map(|(term, id)| (*term, to.of(*id)))).collect(),
+                ..history.clone()
+            })
+        });
+    }
+    let check = check
+        // A server ignores these responses from now on, so the search can forget them.
+        .spent(|server, message| {
+            use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
+            let is_candidate = matches!(server.role, Role::Candidate { .. });
+            match *message {
+                Message::Peer(Vote { term, granted }) => {
+                    term < server.term || term == server.term && !(granted && is_candidate)
+                }
+                Message::Peer(StaleTerm { term }) => term <= server.term,
+                Message::Peer(Appended { term, .. } | NotAppended { term, .. }) => {
+                    term < server.term
+                }
+                _ => false,
+            }
+        })
+        // Later terms observe only the logs and what is committed.
+        .rounds(|server| server.term, |server| (log(server), server.commit))
+        .history_key(|history| history.committed.clone());
+    if size.rounds {
+        check.by_rounds()
+    } else {
+        check
+    }
 }

@@ -4,11 +4,16 @@
 use std::time::Duration;
 
 use clap::Args;
-use quorate::timing::{CommitTimeouts, LogTimeouts, PaxosTimeouts};
+use quorate::replicated_log::Timer;
+use quorate::timing::{CommitTimeouts, Durations, LogTimeouts, PaxosTimeouts, Timeouts};
 use serde::Serialize;
 
 /// The interval at which a client repeats a command after stabilisation.
-pub(crate) const CLIENT_RETRY: Duration = Duration::from_millis(200);
+pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
+
+/// The limit on the entries in one message of a log, which counts 8 bytes for each. As JSON, these
+/// 256 entries take less than 60,000 bytes. A datagram of `spawn` holds 65,507.
+pub const MESSAGE_BYTES_MAX: usize = 2048;
 
 fn in_milliseconds(duration: Duration) -> u32 {
     u32::try_from(duration.as_millis()).expect("the defaults are short")
@@ -28,13 +33,18 @@ pub struct LogSettings {
     /// The time between a leader's heartbeats
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().heartbeat))]
     pub heartbeat_milliseconds: u32,
-    /// The minimum election timeout; the longest is half as long again
+    /// The minimum election timeout
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().election))]
     pub election_milliseconds: u32,
+    /// The longest election timeout; on a node, it is half as long again as the minimum
+    #[arg(long, value_name = "MS")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub election_max_milliseconds: Option<u32>,
 }
 
 impl LogSettings {
-    pub(crate) fn timeouts(self) -> LogTimeouts {
+    /// The nodes' own type.
+    pub fn timeouts(self) -> LogTimeouts {
         let mut timeouts = LogTimeouts::default();
         timeouts.heartbeat = milliseconds(self.heartbeat_milliseconds);
         timeouts.election = milliseconds(self.election_milliseconds);
@@ -45,8 +55,32 @@ impl LogSettings {
     }
 
     /// The checker's tick. The longest election timeout may end in half a millisecond.
-    pub(crate) fn resolution(self) -> Duration {
+    pub fn resolution(self) -> Duration {
         milliseconds(1) / (1 + self.election_milliseconds % 2)
+    }
+
+    /// The longest election timeout without back-off.
+    pub fn election_max(self) -> Duration {
+        let of_nodes = *self.timeouts().of_server(false, &Timer::Election).end();
+        self.election_max_milliseconds
+            .map_or(of_nodes, milliseconds)
+    }
+}
+
+impl<S> Timeouts<S, Timer> for LogSettings
+where
+    LogTimeouts: Timeouts<S, Timer>,
+{
+    fn range(&self, state: &S, timer: &Timer) -> Durations {
+        let range = self.timeouts().range(state, timer);
+        let Some(most) = self
+            .election_max_milliseconds
+            .filter(|_| *timer == Timer::Election)
+        else {
+            return range;
+        };
+        let back_off = range.start().as_millis() / u128::from(self.election_milliseconds.max(1));
+        *range.start()..=milliseconds(most) * back_off as u32
     }
 }
 
@@ -63,7 +97,8 @@ pub struct PaxosSettings {
 }
 
 impl PaxosSettings {
-    pub(crate) fn timeouts(self) -> PaxosTimeouts {
+    /// The nodes' own type.
+    pub fn timeouts(self) -> PaxosTimeouts {
         let mut timeouts = PaxosTimeouts::default();
         timeouts.campaign = milliseconds(self.campaign_milliseconds);
         timeouts.resend = milliseconds(self.resend_milliseconds);
@@ -84,7 +119,8 @@ pub struct CommitSettings {
 }
 
 impl CommitSettings {
-    pub(crate) fn timeouts(self) -> CommitTimeouts {
+    /// The nodes' own type.
+    pub fn timeouts(self) -> CommitTimeouts {
         let mut timeouts = CommitTimeouts::default();
         timeouts.deadline = milliseconds(self.deadline_milliseconds);
         timeouts.resend = milliseconds(self.resend_milliseconds);

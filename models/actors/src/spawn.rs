@@ -19,10 +19,6 @@ use crate::adapter::{Message, MessageOf, Node, client};
 /// A process remembers at most so many clients.
 const CLIENTS_MAX: usize = 64;
 
-/// The limit on the entries in one message of a log, which counts 8 bytes for each. As JSON, these
-/// 256 entries take less than 60,000 bytes. A datagram holds 65,507, and a longer message is lost.
-pub(crate) const MESSAGE_BYTES_MAX: usize = 2048;
-
 /// Processes that are ready to run.
 pub struct Cluster {
     /// The name and the address of each process.

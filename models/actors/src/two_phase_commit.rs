@@ -1,15 +1,30 @@
 //! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, 1986).
 //!
-//! The client begins one transaction, gives each participant work, and requests the commit. A
-//! participant votes No if its work never arrived, or was lost in a crash.
+//! A transaction must commit at all participants or at none. The coordinator asks each to prepare. A
+//! participant that can commit makes that durable, and votes Yes. It is then *in doubt*, and may not decide
+//! alone. If all vote Yes, the coordinator makes the commit durable, and sends it until all have
+//! acknowledged it. After a No or its deadline, it aborts.
 //!
-//! **Until the system stabilises**, the network loses, duplicates and reorders messages,
-//! participants restart any number of times, and every timer fires at any moment. Safety is checked
-//! in these runs, up to a bound on the coordinator's restarts.
+//! An abort needs no record. A participant in doubt inquires, and a coordinator that does not know the
+//! transaction answers that it has aborted. While the coordinator is down, such a participant is blocked.
 //!
-//! **From then on**, nothing fails, and each message is delivered once. Timers expire within the
-//! nodes' ranges, and messages take no time. Safety and liveness are checked in these runs. Liveness
-//! holds if all processes recover, and must fail if the coordinator stays down.
+//! ```text
+//! coordinator ── Prepare ───────────────────────▶ participant
+//!             ◀─ a vote, Yes or No ──────────────
+//!             ── the decision ──────────────────▶
+//!             ◀─ an acknowledgement of a commit ─
+//!             ◀─ Inquire, while in doubt ────────
+//! ```
+//!
+//! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. Each of their
+//! decisions is one of the [`Rules`].
+//!
+//! In this model, the client begins one transaction, gives each participant work, and requests the commit.
+//! A participant votes No if its work never arrived, or was lost in a crash. The
+//! [assumptions](crate#assumptions) are those of all four models.
+//!
+//! [`coordinator.rs`]: ../../src/quorate/two_phase_commit/coordinator.rs.html
+//! [`participant.rs`]: ../../src/quorate/two_phase_commit/participant.rs.html
 
 use std::collections::BTreeSet;
 
@@ -18,13 +33,12 @@ use itertools::Itertools;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
 };
+use quorate_actors::Check;
+use quorate_actors::adapter::{Code, Message, MessageOf, Node, envelopes, names, renamed};
+use quorate_actors::settings::CommitSettings;
 use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
-use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork};
-
-use crate::Check;
-use crate::adapter::{Code, Message, MessageOf, Node, names, network, renamed};
-use crate::settings::CommitSettings;
+use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
@@ -35,24 +49,86 @@ const TRANSACTION: TransactionId = TransactionId {
     number: 1,
 };
 
-/// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
-#[non_exhaustive]
-pub struct Size {
-    /// Participants, besides the coordinator
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=16))]
-    pub participants: u8,
-    /// Restarts of the coordinator
-    #[arg(long, default_value_t = 1)]
-    pub restarts: u8,
-    /// Check safety only before stabilisation
-    #[arg(skip)]
-    pub early_safety: bool,
-    /// The nodes' settings
-    #[command(flatten)]
-    #[serde(flatten)]
-    pub settings: CommitSettings,
+/// The actors in their environment.
+pub fn model(
+    size: Size,
+    code: Code<TwoPhaseCommit, dyn Rules>,
+) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
+    let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules)
+        .expect("there is a participant");
+    let commit = Request::Commit {
+        transaction: TRANSACTION,
+        participants: protocol.participants().collect(),
+    };
+    let work = protocol
+        .participants()
+        .map(|id| (id, Request::Work(TRANSACTION)));
+    let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
+    let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
+    let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
+    ActorModel::new((), History::default())
+        .actors(nodes)
+        .init_network(network)
+        .lossy_network(LossyNetwork::Yes)
+        .max_crashes(1)
+        .record_msg_out(record)
 }
+
+/// The model with its properties and bounds.
+pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
+    let model = model(size, code);
+    let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
+    // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
+    let deadline = 2 * timeouts.deadline + timeouts.resend;
+    let mut check = ModelCheck::new(model)
+        .stop_early(true)
+        .actor_names(names)
+        .invariant("agreement", |it| it.history(agreement))
+        .invariant("stability", |it| it.history(stability))
+        .invariant("validity", |it| {
+            it.history(move |history| validity(size, history))
+        })
+        // Witnesses show that the bounds leave room for the interesting runs.
+        .witness("all commit", |it| {
+            it.history(move |history| {
+                let processes = 1 + usize::from(size.participants);
+                history.decided.len() == processes && !history.has(Decision::Abort)
+            })
+        })
+        .witness("it aborts although all voted Yes", |it| {
+            it.history(move |history| all_voted_yes(size, history) && history.has(Decision::Abort))
+        })
+        .partial_synchrony()
+        .with_durations()
+        // The coordinator counts its starts in its epoch.
+        .bound(move |state| match state {
+            State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
+            State::Participant(_) => true,
+        })
+        .liveness(
+            Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt)
+                .within(deadline),
+        )
+        .liveness(
+            Liveness::eventually_always("the coordinator forgets", coordinator_is_idle)
+                .within(deadline),
+        )
+        // This is the protocol's known limit: a participant in doubt can only wait.
+        .liveness(
+            Liveness::eventually_always(
+                "nobody blocks if the coordinator stays down",
+                nobody_is_in_doubt,
+            )
+            .tolerating(1, [COORDINATOR.index()])
+            .expected_to_fail(),
+        );
+    if !size.early_safety {
+        check = check.safety_after_stabilisation();
+    }
+    with_hints(check, size)
+}
+
+// The client and the history
 
 /// What the processes have reported to the client. A crash does not erase it.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
@@ -88,95 +164,6 @@ fn admits(state: &State, request: &Request) -> bool {
     match (state, request) {
         (State::Coordinator(it), Request::Begin) => (it.epoch, it.begun) == (TRANSACTION.epoch, 0),
         _ => true,
-    }
-}
-
-/// The actors in their environment.
-pub fn model(
-    size: Size,
-    code: Code<TwoPhaseCommit, dyn Rules>,
-) -> ActorModel<Node<TwoPhaseCommit>, (), History> {
-    let protocol = TwoPhaseCommit::with_rules(size.participants.into(), code.rules)
-        .expect("there is a participant");
-    let commit = Request::Commit {
-        transaction: TRANSACTION,
-        participants: protocol.participants().collect(),
-    };
-    let work = protocol
-        .participants()
-        .map(|id| (id, Request::Work(TRANSACTION)));
-    let requests = work.chain([(COORDINATOR, Request::Begin), (COORDINATOR, commit)]);
-    ActorModel::new((), History::default())
-        .actors(Node::all(
-            &protocol,
-            admits,
-            size.settings.timeouts(),
-            &code,
-        ))
-        .init_network(network(&protocol, requests))
-        .lossy_network(LossyNetwork::Yes)
-        // For safety, a process that is down equals a slow one, so this limit excludes nothing.
-        .max_crashes(1)
-        .record_msg_out(record)
-}
-
-/// The model with its properties and bounds.
-pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
-    let model = model(size, code);
-    let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
-    let deadline = 2 * timeouts.deadline + timeouts.resend;
-    let check = ModelCheck::new(model)
-        .stop_early(true)
-        .actor_names(names)
-        .invariant("agreement", |it| it.history(agreement))
-        .invariant("stability", |it| it.history(stability))
-        .invariant("validity", |it| {
-            it.history(move |history| validity(size, history))
-        })
-        // Witnesses show that the bounds leave room for the interesting runs.
-        .witness("all commit", |it| {
-            it.history(move |history| {
-                history.decided.len() > usize::from(size.participants)
-                    && !history.has(Decision::Abort)
-            })
-        })
-        .witness("it aborts although all voted Yes", |it| {
-            it.history(move |history| all_voted_yes(size, history) && history.has(Decision::Abort))
-        })
-        .partial_synchrony()
-        .with_durations()
-        .interchangeable_by(1..=usize::from(size.participants), |it| {
-            renamed(it).history(|history, to| History {
-                voted_yes: history.voted_yes.iter().map(|id| to.of(*id)).collect(),
-                decided: (history.decided.iter().map(|(id, it)| (to.of(*id), *it))).collect(),
-            })
-        })
-        // The coordinator counts its starts in its epoch.
-        .bound(move |state| match state {
-            State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
-            State::Participant(_) => true,
-        })
-        .liveness(
-            Liveness::eventually_always("nobody stays in doubt", nobody_is_in_doubt)
-                .within(deadline),
-        )
-        .liveness(
-            Liveness::eventually_always("the coordinator forgets", coordinator_is_idle)
-                .within(deadline),
-        )
-        // This is the protocol's known limit: a participant in doubt can only wait.
-        .liveness(
-            Liveness::eventually_always(
-                "nobody blocks if the coordinator stays down",
-                nobody_is_in_doubt,
-            )
-            .tolerating(1, [COORDINATOR.index()])
-            .expected_to_fail(),
-        );
-    match size.early_safety {
-        true => check,
-        false => check.safety_after_stabilisation(),
     }
 }
 
@@ -220,5 +207,34 @@ fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),
         State::Participant(_) => true,
+    })
+}
+
+/// The size of the model.
+#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Size {
+    /// Participants, besides the coordinator
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u8).range(1..=16))]
+    pub participants: u8,
+    /// Restarts of the coordinator
+    #[arg(long, default_value_t = 1)]
+    pub restarts: u8,
+    /// Check safety only before stabilisation
+    #[arg(skip)]
+    pub early_safety: bool,
+    /// The nodes' settings
+    #[command(flatten)]
+    #[serde(flatten)]
+    pub settings: CommitSettings,
+}
+
+/// This only speeds up the search. The checker verifies it, so it cannot cause a wrong pass.
+fn with_hints(check: Check<TwoPhaseCommit, History>, size: Size) -> Check<TwoPhaseCommit, History> {
+    check.interchangeable_by(1..=usize::from(size.participants), |it| {
+        renamed(it).history(|history, to| History {
+            voted_yes: history.voted_yes.iter().map(|id| to.of(*id)).collect(),
+            decided: (history.decided.iter().map(|(id, it)| (to.of(*id), *it))).collect(),
+        })
     })
 }

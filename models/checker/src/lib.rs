@@ -122,8 +122,8 @@ pub use properties::{
 };
 pub use reports::{presentation, report, shown, svg, tours, words};
 pub use search::actors::{
-    CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony, Phased,
-    PhasedAction, Renaming, Running, Witness,
+    Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony,
+    Phased, PhasedAction, Renaming, Running, Sampling, Witness,
 };
 pub use search::as_stateright::{AsStateright, PROPERTIES_MAX};
 pub use search::explore::{explore_with, panic_message};
@@ -134,7 +134,9 @@ pub use search::{FingerprintBits, Options, Search, Settings, Walks, quotient};
 #[doc(hidden)]
 pub use {cli::program, families::features, families::request, reports::sequence, search::stepper};
 #[doc(hidden)]
-pub use {reports::facts, search::memory_limit::MemoryLimit, search::subsumption};
+pub use {
+    reports::facts, search::actors::Host, search::memory_limit::MemoryLimit, search::subsumption,
+};
 #[doc(hidden)]
 pub use {reports::settled, search::growth::Growth, search::synchronous};
 

@@ -65,10 +65,10 @@ pub struct Search {
     property: Vec<String>,
     /// Worker threads [default: the number of processors]
     #[arg(long, global = true, value_name = "COUNT")]
-    threads: Option<NonZeroU16>,
+    pub threads: Option<NonZeroU16>,
     /// Stop each search after this time
     #[arg(long, global = true, value_name = "SECONDS")]
-    time: Option<NonZeroU64>,
+    pub time: Option<NonZeroU64>,
     /// Stop each search at this much memory
     #[arg(long, global = true, value_name = "MIB", default_value = "8192")]
     memory: NonZeroU64,

@@ -1,13 +1,15 @@
 //! The command line of `cargo actors`.
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::Options;
-use quorate_checker::cli::{Format, Table, json, print};
+use quorate_checker::cli::sample::SampleFlags;
+use quorate_checker::cli::{Format, Table, json, paragraph, print};
 use quorate_checker::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
 use quorate_checker::report::Outcome;
 
@@ -38,6 +40,16 @@ enum Command {
         model: Option<Model>,
         #[command(flatten)]
         search: check::Search,
+    },
+    /// Sample runs in which messages and disks take time
+    Sample {
+        #[command(subcommand)]
+        model: Model,
+        #[command(flatten)]
+        flags: SampleFlags,
+        /// The time of each sync of a disk
+        #[arg(long, global = true, value_name = "MS", default_value_t = 0)]
+        sync_ms: u32,
     },
     /// Open a model in Stateright's Explorer
     Explore {
@@ -88,6 +100,42 @@ fn explore(model: &Model, address: &str, limits: &Options<'_>) -> Result<Outcome
     site.serve_stateright_within(Opened { about, exhibit }, limits)
 }
 
+fn sample(
+    model: &Model,
+    mut flags: SampleFlags,
+    sync_ms: u32,
+    format: Format,
+) -> Result<Outcome, String> {
+    let (line, mutant, settings) = (
+        model.sampled_line(),
+        model.mutant().map_err(|error| error.0)?,
+        &mut flags.sampling,
+    );
+    if mutant
+        .as_ref()
+        .is_some_and(|it| it.mutant == line.mutant.mutant)
+        && settings.within.is_none()
+        && settings.property.is_empty()
+    {
+        line.apply_to(settings);
+    }
+    if format == Format::Table {
+        paragraph(&format!(
+            "{}: {}, syncs of {sync_ms} ms",
+            model.names().heading,
+            model.processes()
+        ));
+        mutant
+            .iter()
+            .for_each(|it| paragraph(&format!("  planted bug: {}", it.summary)));
+    }
+    flags
+        .run(format, &|settings| {
+            model.sample(settings, Duration::from_millis(sync_ms.into()))
+        })
+        .map_err(|error| error.0)
+}
+
 fn list_mutants(format: Format) {
     if format == Format::Json {
         return (Model::all().iter().flat_map(Model::mutants)).for_each(|it| json(&it));
@@ -101,6 +149,12 @@ fn list_mutants(format: Format) {
                 &format!("{}\nviolates: {}", it.summary, it.breaks),
             ]);
         }
+        let it = model.sampled_line().mutant;
+        table.row([
+            model.names().command,
+            it.mutant,
+            &format!("{}\ndelays in `sample`: {}", it.summary, it.breaks),
+        ]);
     }
     print(&format!(
         "{table}\n\nTo see one: {} check MODEL --mutant NAME",
@@ -113,6 +167,7 @@ fn unused_flags(command: &str) -> Vec<Arg> {
     let is_used = |flag: &str| match command {
         "explore" => ["threads", "time", "memory", "early_safety"].contains(&flag),
         "mutants" => flag == "format",
+        "sample" => ["format", "threads", "time", "property", "worst_run"].contains(&flag),
         "spawn" => false,
         _ => true,
     };
@@ -124,11 +179,16 @@ fn unused_flags(command: &str) -> Vec<Arg> {
 }
 
 /// Lets each mutant of a model's subcommand change the defaults of the size.
-fn with_mutant_sizes(mut command: clap::Command) -> clap::Command {
+fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Command {
     let model = Model::all()
         .into_iter()
         .find(|it| it.names().command == command.get_name());
-    for (mutant, flags) in model.iter().flat_map(Model::mutant_sizes) {
+    let sampled = model
+        .iter()
+        .filter(|_| is_sample)
+        .map(Model::sampled_line)
+        .map(|it| (it.mutant.mutant, it.size));
+    for (mutant, flags) in model.iter().flat_map(Model::mutant_sizes).chain(sampled) {
         for flag in flags.split_whitespace() {
             let (long, value) = flag.split_once('=').unwrap_or((flag, "true"));
             command = command.mut_args(|it| match it.get_long() == long.strip_prefix("--") {
@@ -144,10 +204,13 @@ fn with_mutant_sizes(mut command: clap::Command) -> clap::Command {
 fn parser() -> clap::Command {
     let root = Arguments::command().name(name()).bin_name(name());
     root.mut_subcommands(|command| {
-        let unused = unused_flags(command.get_name());
+        let (unused, is_sample) = (
+            unused_flags(command.get_name()),
+            command.get_name() == "sample",
+        );
         command
             .args(unused.into_iter().map(|flag| flag.hide(true)))
-            .mut_subcommands(with_mutant_sizes)
+            .mut_subcommands(|it| with_mutant_sizes(it, is_sample))
     })
 }
 
@@ -208,6 +271,11 @@ fn main() -> ExitCode {
             &address,
             &arguments.search.options(),
         ),
+        Some(Command::Sample {
+            model,
+            flags,
+            sync_ms,
+        }) => sample(&model, flags, sync_ms, arguments.search.format),
         Some(Command::Spawn { model, place }) => {
             spawn::run(&model, &place).map(|()| Outcome::AsExpected)
         }

@@ -1,18 +1,27 @@
 //! The default run, which prints one line for each size of each model.
 
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
 use console::style;
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model};
+use quorate_checker::Sampling;
+use quorate_checker::cli::sample::{print_sample, rounded};
 use quorate_checker::cli::{Format, count, interrupt, paragraph};
-use quorate_checker::report::Outcome;
+use quorate_checker::report::{Outcome, SampleReport};
 use quorate_checker::request::Report;
 
 use super::check::{self, Search, item, kind};
 
-const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, duplicated and reordered, \
+const ASSUMPTIONS: &str = "✓ is exhaustive. At first, messages are lost, duplicated and reordered, \
     processes restart, and timers fire at any moment (heartbeats and a learner's inquiries only if \
-    \"early\"). A * marks safety up to that point. Then faults and bounds end, a minority of servers or \
+    \"early\"). A * marks safety in that phase only. Then faults and bounds end, a minority of servers or \
     acceptors may stay down, and messages take no time. `check MODEL` has the details.";
+
+/// The runs of each sample, and their delays.
+const RUNS: u32 = 200;
+const DELAYS: RangeInclusive<Duration> = Duration::from_millis(30)..=Duration::from_millis(40);
 
 pub fn run(search: &Search) -> Result<Outcome, String> {
     let models = Model::all();
@@ -28,6 +37,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     interrupt::listen();
     interrupt::begin("size", all.len());
     let (mut outcome, mut has_stopped) = (Outcome::AsExpected, false);
+    let mut method = String::new();
     for (model, flags, has_liveness) in all.iter().take_while(|_| !interrupt::is_set()) {
         let claims = model
             .check()
@@ -61,8 +71,45 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
                 check::print_report(model, &report, false);
             }
         }
+        if model.larger().last().is_none_or(|it| it.1 == *flags) && !interrupt::is_set() {
+            let sampled = sample(model, search)?;
+            (outcome, method) = (outcome.max(sampled.outcome()), sampled.method());
+        }
     }
-    Ok(check::conclude(search, ASSUMPTIONS, outcome, has_stopped))
+    let assumptions =
+        format!("{ASSUMPTIONS} ≈ is only sampled: {method}. `sample MODEL` has those details.");
+    Ok(check::conclude(search, &assumptions, outcome, has_stopped))
+}
+
+/// Prints the slowest of a sample's beginnings. A line of JSON must be a search's, so it has no sample.
+fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
+    let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
+    (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);
+    line.apply_to(&mut settings);
+    let model = model.at(line.size);
+    let report = model
+        .sample(&settings, Duration::ZERO)
+        .map_err(|error| error.0)?;
+    let slowest = report.distributions.iter().max_by_key(|it| it.median);
+    match (
+        search.format,
+        slowest.filter(|_| report.outcome() == Outcome::AsExpected),
+    ) {
+        (Format::Json, Some(_)) => {}
+        (Format::Json, None) => eprintln!(
+            "The sample of {} did not pass: omit --format.",
+            model.names().heading
+        ),
+        (Format::Table, Some(it)) => paragraph(&format!(
+            "  ≈ {}, {} down, delays: median {} ms, {}",
+            model.processes(),
+            it.down,
+            rounded(it.median),
+            it.demand().unwrap_or_default()
+        )),
+        (Format::Table, None) => print_sample(&report, false),
+    }
+    Ok(report)
 }
 
 fn print_row(model: &Model, report: &Report) {

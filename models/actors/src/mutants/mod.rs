@@ -6,13 +6,14 @@ use quorate::two_phase_commit::{self as tpc, Decision, Phase};
 use quorate::{multi_paxos, paxos, raft};
 
 pub use crate::adapter::Code;
-use crate::adapter::{Retime, Tamper};
+use crate::adapter::code::{Retime, Tamper};
 
 use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
+pub(crate) mod delays;
 mod larger;
 mod timers;
 
@@ -38,15 +39,6 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
-    /// The nodes' code with your own rules.
-    pub fn with_rules(rules: &'static R) -> Self {
-        Self {
-            rules,
-            tamper: |_, _| (),
-            retime: |_, _, _, _| (),
-        }
-    }
-
     fn retiming(retime: Retime<P>) -> Self
     where
         Self: Default,
@@ -54,18 +46,18 @@ impl<P: Protocol, R: ?Sized> Code<P, R> {
         Self::default().with_retime(retime)
     }
 
-    fn with_retime(self, retime: Retime<P>) -> Self {
-        Self { retime, ..self }
+    fn with_retime(mut self, retime: Retime<P>) -> Self {
+        self.bug.retime = retime;
+        self
     }
 
     fn tampering(tamper: Tamper<P>) -> Self
     where
         Self: Default,
     {
-        Self {
-            tamper,
-            ..Self::default()
-        }
+        let mut code = Self::default();
+        code.bug.tamper = tamper;
+        code
     }
 
     fn named(

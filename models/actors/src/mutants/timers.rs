@@ -8,7 +8,7 @@ use quorate::two_phase_commit as tpc;
 use quorate::{multi_paxos, paxos, raft};
 
 use super::{Code, DECIDES, Mutant, SETTLES};
-use crate::adapter::{Ranges, Timers};
+use crate::adapter::code::{Ranges, Timers};
 use crate::multi_paxos::MultiPaxos;
 use crate::paxos::Paxos;
 use crate::raft::Raft;

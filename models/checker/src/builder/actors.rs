@@ -241,6 +241,8 @@ where
                 model
             },
             explore_timed,
+            sample: super::sampling::sample,
+            is_timed_from_start: |model| model.is_timed_from_start,
             orders_links: |model| model.durations.as_ref().is_some_and(|it| it.orders_links),
             has_durations: |model| model.durations.is_some(),
             sets_durations: PartialSynchrony::sets_durations,
@@ -309,7 +311,7 @@ where
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. One that was set earlier has any time left, from 0 to `b`. Messages take no
     /// time, so each exchange of messages ends before the next timeout. That excludes split votes
-    /// and slow links.
+    /// and slow links, which [`sample`](Self::sample) covers.
     ///
     /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`,
     /// or a duration that is no multiple of the [resolution](Self::resolution). The model's own
@@ -402,6 +404,9 @@ where
                 Condition::Always(_) if scopes.ignores_network(it.name) => covered.push(it.name),
                 Condition::EveryStep(_) if scopes.typed.contains(&it.name) => covered.push(it.name),
                 Condition::Always(_) | Condition::EveryStep(_) => skipped.push(it.name),
+                _ if !self.check.model.is_timed_from_start => {}
+                Condition::Sometimes(_) if scopes.ignores_network(it.name) => covered.push(it.name),
+                Condition::Sometimes(_) | Condition::SomeStep(_) => skipped.push(it.name),
                 _ => {}
             }
         }

@@ -23,6 +23,8 @@ const NO_CRASH: &str = "It tolerates crashes that no run has, because the bounda
 const NEVER_DUE: &str = "Its goal is never false after stabilisation.";
 const NOT_LATER: &str = "`safety_after_stabilisation` skips it, because it may read the network: see \
                          `ModelCheck::invariant` and `ModelCheck::ignore_network`.";
+const NOT_TIMED: &str = "Timed runs need the default engine, and a property that cannot read the \
+                         network: see `ModelCheck::invariant`. `sample` accepts any invariant.";
 const INSTANT: &str =
     "After stabilisation, messages take no time: they all arrive before the next timeout.";
 const DECLARED: &str = "the properties and the boundary ignore the network (declared, and compared \
@@ -126,6 +128,17 @@ impl<M: Checkable> Check<M> {
                 _ => false,
             };
             let scope = match throughout.contains(&property.name) {
+                true if self.is_timed_from_start() => "in timed runs without faults or delays",
+                false
+                    if self.is_timed_from_start()
+                        && (is_absent
+                            || phases.skipped.contains(&property.name)
+                                && property.holds.is_none()) =>
+                {
+                    (property.holds, property.vacuous, property.reason) =
+                        (None, false, vec![NOT_TIMED.to_owned()]);
+                    continue;
+                }
                 true => "before and after stabilisation",
                 false => "before stabilisation",
             };

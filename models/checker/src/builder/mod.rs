@@ -10,7 +10,9 @@ use derive_where::derive_where;
 use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, LossyNetwork};
 use stateright::{Model, Representative};
 
+use crate::cli::AddedCommand;
 use crate::cli::program::Program;
+use crate::cli::sample::SampleCommand;
 use crate::families::check::Runner;
 use crate::families::request::{Report, Request};
 use crate::properties::{Checkable, Condition, Fairness, Property, Strength};
@@ -19,14 +21,16 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::listed::MutantSummary;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::CheckReport;
-use crate::search::actors::{CheckableActor, explore_actors};
+use crate::search::actors::{CheckableActor, Sampling, explore_actors};
 
 mod actors;
 mod choices;
+mod collector;
 mod deadlock;
 mod explanations;
 mod rounds;
 mod runner;
+mod sampling;
 mod settling;
 mod symmetry;
 
@@ -325,7 +329,7 @@ impl<M: Checkable> ModelCheck<M> {
 
     /// Runs the command line with the arguments of this process.
     pub fn main(self) -> ExitCode {
-        self.program().main()
+        self.main_with_args(std::env::args_os())
     }
 
     /// Like [`main`](Self::main), for a program that has arguments of its own. `arguments` are the
@@ -335,7 +339,14 @@ impl<M: Checkable> ModelCheck<M> {
         arguments: impl IntoIterator<Item = impl Into<OsString>>,
     ) -> ExitCode {
         let arguments = arguments.into_iter().map(Into::into).collect();
-        self.program().main_with_args(arguments)
+        let commands = self.check.phases.iter().map(|phases| -> &dyn AddedCommand {
+            let (sample, check) = (phases.sample, self.check.clone());
+            Box::leak(Box::new(SampleCommand(move |settings: &Sampling| {
+                sample(&check, settings)
+            })))
+        });
+        let commands = Vec::from_iter(commands).leak();
+        self.program().main_with_commands(arguments, commands)
     }
 
     /// Checks every property without printing anything.

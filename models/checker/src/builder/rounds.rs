@@ -80,7 +80,7 @@ impl<M: Checkable> Check<M> {
         let phases = self
             .phases
             .as_ref()
-            .filter(|_| self.choices.flags.rounds == Some(true))?;
+            .filter(|_| self.choices.flags.rounds == Some(true) && !self.is_timed_from_start())?;
         let mut check = self.clone();
         check.choices.flags.rounds = None;
         check.model = Arc::new((phases.asynchronous)(&self.model));

@@ -17,11 +17,11 @@ use crate::properties::{
 use crate::reports::actors::{self, ActorView, Actors};
 use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, Found, Watched};
-use crate::reports::listed::MutantSummary;
-use crate::reports::report::{Engine, RunReport};
+use crate::reports::listed::{MutantSummary, UsageError};
+use crate::reports::report::{Engine, RunReport, SampleReport};
 use crate::reports::shown::AsTree;
 use crate::search::actors::{
-    DELIVERIES_END, Declined, Early, Facts, Reduced, Restrictions, RoundHints, Scopes,
+    DELIVERIES_END, Declined, Early, Facts, Reduced, Restrictions, RoundHints, Sampling, Scopes,
 };
 use crate::search::model_stepper::{Representative, explore_model};
 use crate::search::{Search, Settings};
@@ -77,6 +77,8 @@ pub struct Phases<M: Model> {
     pub without_symmetry: fn(&M) -> M,
     /// The model without stabilisation.
     pub asynchronous: fn(&M) -> M,
+    pub sample: fn(&Check<M>, &Sampling) -> Result<SampleReport, UsageError>,
+    pub is_timed_from_start: fn(&M) -> bool,
     pub explore_timed: ExploreTimed<M>,
     pub orders_links: fn(&M) -> bool,
     pub has_durations: fn(&M) -> bool,
@@ -163,6 +165,12 @@ impl<M: Checkable> Check<M> {
         Ok(check)
     }
 
+    pub(super) fn is_timed_from_start(&self) -> bool {
+        self.phases
+            .as_ref()
+            .is_some_and(|it| (it.is_timed_from_start)(&self.model))
+    }
+
     /// The representative, if the search for these properties can use it.
     fn symmetry(&self, properties: &[Property<M>]) -> Option<Representative<M::State>> {
         let representative = self.representative.filter(|_| !properties.is_empty())?;
@@ -190,6 +198,7 @@ impl<M: Checkable> Check<M> {
         };
         let reduced = match settings.search {
             Search::Full => return None,
+            _ if self.is_timed_from_start() => return None,
             _ if self.representative.is_some() || self.choices.flags.depth.is_some() => Err(
                 Declined("it has neither symmetry nor a depth bound".to_owned()),
             ),
@@ -218,6 +227,17 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
+        // Such a property has been evaluated only in the initial state.
+        let skipped = self
+            .phases
+            .iter()
+            .filter(|_| self.is_timed_from_start())
+            .flat_map(|it| &it.skipped);
+        for it in found.verdicts.iter_mut().filter(|it| {
+            it.witness.is_none() && skipped.clone().any(|name| *name == it.property.name)
+        }) {
+            (it.answer, it.is_vacuous) = (Answer::Undecided, false);
+        }
         let is_refused = |name| (facts.iter().flat_map(|it| &it.refused)).any(|it| it.name == name);
         found.verdicts.retain(|it| {
             it.property.name != DELIVERIES_END
@@ -329,6 +349,11 @@ impl<M: Checkable> Runner for Check<M> {
         let is_own_search = request.engine == Engine::Quorate && settings.options.walks.is_none();
         if !is_own_search && (self.representative.is_some() || self.choices.flags.depth.is_some()) {
             eprintln!("note: only `check` with the default engine uses symmetry and a depth bound");
+        }
+        if settings.options.walks.is_some() && self.phases.is_some() {
+            eprintln!(
+                "note: these walks never stabilise. `sample` takes timed runs, and measures liveness."
+            );
         }
         let representative = is_own_search.then(|| self.symmetry(&properties)).flatten();
         properties.extend(representative.map(|it| is_symmetric(properties.clone(), it)));

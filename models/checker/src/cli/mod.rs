@@ -39,6 +39,8 @@ mod plan;
 #[doc(hidden)]
 pub mod program;
 mod progress;
+#[doc(hidden)]
+pub mod sample;
 mod session;
 mod shard;
 mod site;

@@ -11,7 +11,7 @@ use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
 
 use super::failure;
-use super::line::CommandLine;
+use super::line::{AddedCommand, CommandLine};
 use crate::families::check::AnyModel;
 use crate::families::entry::{Entry, Subject};
 use crate::families::instances::{
@@ -49,7 +49,15 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     }
 
     /// Runs the command line with these arguments, the program's name first.
-    pub fn main_with_args(mut self, mut arguments: Vec<OsString>) -> ExitCode {
+    pub fn main_with_args(self, arguments: Vec<OsString>) -> ExitCode {
+        self.main_with_commands(arguments, &[])
+    }
+
+    pub(crate) fn main_with_commands(
+        mut self,
+        mut arguments: Vec<OsString>,
+        commands: &'static [&'static dyn AddedCommand],
+    ) -> ExitCode {
         let command = arguments.first().map(|first| first.to_string_lossy());
         let command: &'static str = command.unwrap_or_default().into_owned().leak();
         let file = Path::new(command)
@@ -63,7 +71,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
             about: format!("Model checker for {name}").leak(),
             version: env!("CARGO_PKG_VERSION"),
             models: vec![entry].leak(),
-            commands: &[],
+            commands,
         };
         line.run(arguments)
     }

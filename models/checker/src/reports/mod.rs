@@ -13,6 +13,7 @@ pub(crate) mod opened;
 pub mod presentation;
 pub mod report;
 mod run;
+pub(crate) mod samples;
 pub mod sequence;
 pub mod settled;
 pub mod shown;

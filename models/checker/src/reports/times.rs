@@ -25,7 +25,10 @@ pub struct WorstCase {
     pub run: Option<RunReport>,
 }
 
-fn in_milliseconds<S: Serializer>(time: &Option<Duration>, to: S) -> Result<S::Ok, S::Error> {
+pub(super) fn in_milliseconds<S: Serializer>(
+    time: &Option<Duration>,
+    to: S,
+) -> Result<S::Ok, S::Error> {
     time.map(|it| it.as_nanos() as f64 / 1e6).serialize(to)
 }
 

@@ -26,7 +26,7 @@ pub(crate) mod limits;
 mod liveness;
 pub(crate) mod memory_limit;
 pub(crate) mod model_stepper;
-mod monitor;
+pub(crate) mod monitor;
 mod options;
 pub mod quotient;
 mod segmented;

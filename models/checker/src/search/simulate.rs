@@ -550,7 +550,7 @@ where
 }
 
 /// Chooses an action: first its kind, as the branch with this seed prefers it, and then one of this kind.
-fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
+pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(Discriminant<A>, u64)> = Vec::new();
     for action in actions {
         let kind = discriminant(action);

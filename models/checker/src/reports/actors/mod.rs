@@ -13,9 +13,11 @@ use stateright::actor::{ActorModelAction, ActorModelState};
 mod diagram;
 mod fairness;
 mod reading;
+mod recording;
 mod view;
 
 pub use fairness::Actors;
+pub use recording::Recording;
 pub use view::{ActorView, is_fault};
 
 /// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have

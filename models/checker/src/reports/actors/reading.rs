@@ -79,7 +79,7 @@ pub enum Network {
 }
 
 /// One actor in a state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
@@ -93,7 +93,7 @@ pub struct Actor {
 }
 
 /// An `ActorModelState`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct State {
     pub actors: Vec<Actor>,
     pub network: Network,
@@ -104,7 +104,7 @@ pub struct State {
 }
 
 /// An `ActorModelAction`.
-#[derive(Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Action {
     Deliver(Envelope),
     Drop(Envelope),

@@ -52,6 +52,13 @@ impl<M: Checkable> ActorView<M> {
         }
     }
 
+    pub(super) fn with_reader(names: Vec<String>, reader: Reader<M>) -> Self {
+        Self {
+            narrator: Narrator { names },
+            reader,
+        }
+    }
+
     /// A counterexample for a report.
     pub fn describe(&self, model: &M, run: &Run<M>) -> RunReport {
         self.narrator.report(&ReadRun::of(model, run, &self.reader))

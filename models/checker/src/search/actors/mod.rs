@@ -7,6 +7,7 @@
 //! | `asynchronous` | finds every tuple before stabilisation, by subsumption |
 //! | `stable` | searches the runs after stabilisation from each tuple |
 //! | `rounds` | checks only safety, one term or ballot at a time |
+//! | `sampling` | draws runs in which messages take time |
 //! | `verdicts` | replays each finding in the `model` |
 //! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
 //! | `full` | visits every state, if a condition of the reductions fails |
@@ -28,18 +29,23 @@ mod phases;
 mod plan;
 mod reduced;
 mod rounds;
+mod sampling;
 mod stable;
 mod verdicts;
 
 pub use full::{explore_actors, explore_timed};
 pub use model::renaming::{IdPermutation, Renaming};
 pub use model::scopes::{Clause, Invariant, RoundHints, Scopes, Witness, reader};
-pub use model::types::{CheckableActor, History};
+pub use model::types::{CheckableActor, History, Host};
 pub use model::{
     DELIVERIES_END, Durations, Liveness, LivenessOf, PartialSynchrony, Phased, PhasedAction,
     Restrictions, Running,
 };
 pub use reduced::{Early, explore_actor_tuples, explore_tuples};
+pub use sampling::confidence::meets;
+pub use sampling::settings::{Beginning, Sampling};
+pub use sampling::trial::{Moment, Sampler, Target, Trial, Wait};
+pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 
 /// Why a model needs a search with fewer reductions.

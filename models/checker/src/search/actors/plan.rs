@@ -48,6 +48,8 @@ pub struct Goal {
     pub client: Option<(Span, Vec<Id>)>,
     /// Whether links keep their order from stabilisation on, and from the first timeout on.
     pub is_ordered: [bool; 2],
+    /// Whether all timers are set at stabilisation.
+    pub has_fresh_timers: bool,
 }
 
 impl Goal {
@@ -165,6 +167,7 @@ fn goal<A: CheckableActor, C, H: History>(
             .map(|it| durations.ticks(it).min(1 << 62) as i64),
         client: (liveness.and_then(|_| model.client_of(property)))
             .map(|(span, all)| (span, all.into_iter().map(|it| typed.envelope(it)).collect())),
+        has_fresh_timers: model.is_timed_from_start,
         is_ordered: [is_ordered, is_ordered || durations.orders_links],
     }
 }

@@ -148,8 +148,15 @@ impl<T> Clocks<T> {
         clocks.map(|it| it.left.most).min()
     }
 
-    pub fn stabilise(&mut self) {
-        self.all().for_each(|it| it.left = it.span.begun());
+    pub fn stabilise(&mut self, has_fresh_timers: bool) {
+        let fresh = if has_fresh_timers {
+            self.timers.len()
+        } else {
+            0
+        };
+        self.all()
+            .skip(fresh)
+            .for_each(|it| it.left = it.span.begun());
     }
 
     pub fn pass(&mut self, ticks: Ticks) {

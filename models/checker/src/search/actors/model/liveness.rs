@@ -32,6 +32,7 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) tolerates_nobody: bool,
     pub(in crate::search::actors) expected: bool,
     pub(in crate::search::actors) deadline: Option<Duration>,
+    pub(in crate::search::actors) quantile: Option<(f64, Duration)>,
     /// The interval and the envelopes.
     pub(in crate::search::actors) client: Option<(Duration, Envelopes<A::Msg>)>,
 }
@@ -50,6 +51,7 @@ impl<A: Actor> Liveness<A> {
             tolerates_nobody: false,
             expected: true,
             deadline: None,
+            quantile: None,
             client: None,
         }
     }
@@ -100,6 +102,22 @@ impl<A: Actor> Liveness<A> {
     /// [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
+        self
+    }
+
+    /// Demands that this percentage of the [sampled](crate::ModelCheck::sample) runs reaches the goal
+    /// within a time. The exhaustive search ignores it.
+    ///
+    /// # Panics
+    ///
+    /// Unless `percent` is above 0 and below 100.
+    #[track_caller]
+    pub fn quantile(mut self, percent: f64, within: Duration) -> Self {
+        assert!(
+            0.0 < percent && percent < 100.0,
+            "no sample can confirm {percent}%"
+        );
+        self.quantile = Some((percent, within));
         self
     }
 

@@ -36,10 +36,11 @@ use renaming::Renaming;
 use restrictions::Tally;
 pub use restrictions::{Mark, Restrictions};
 pub use timed::waits;
-use types::{Action, CheckableActor, History};
+use types::{Action, CheckableActor, History, Host};
 
 type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
 type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
+type NewHost<A> = Arc<dyn Fn(&A) -> Box<dyn Host<A>> + Send + Sync>;
 type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
 
 /// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`]
@@ -68,6 +69,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
+    /// Whether it stabilises at once, with fresh timers.
+    pub(crate) is_timed_from_start: bool,
+    pub(crate) host: Option<NewHost<A>>,
     /// Whether a message is dropped only if that can matter: to stay within the boundary, or because
     /// it would arrive after stabilisation.
     omits_drops: bool,
@@ -170,6 +174,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             obligations: Vec::new(),
             extends_history: false,
             stabilises: false,
+            is_timed_from_start: false,
+            host: None,
             omits_drops: false,
         }
     }
@@ -264,7 +270,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         // The model's own liveness properties have no client, and tolerate no crash.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
-        let may_lose = self.is_lossy() && state.actors.network.len() > 0;
+        let may_lose =
+            self.is_lossy() && !self.is_timed_from_start && state.actors.network.len() > 0;
         for client in clients.unique().filter(|_| self.stabilises) {
             lock(&self.tally.downs).insert(down.clone());
             for loses_messages in [false, true].into_iter().filter(|it| may_lose || !it) {
@@ -426,6 +433,15 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         }
         let mut own = Vec::new();
         self.model.actions(&state.actors, &mut own);
+        if self.is_timed_from_start {
+            let may_stay_down = |id| {
+                self.liveness
+                    .iter()
+                    .flat_map(|it| &it.down)
+                    .any(|set| set.contains(&id))
+            };
+            own.retain(|it| matches!(*it, ActorModelAction::Crash(id) if may_stay_down(id)));
+        }
         let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
         (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
         // The Explorers list the actions in this order, and drops are the least interesting.

@@ -141,7 +141,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
                     || holds(&model.model, &state.actors)
             }),
             Condition::Sometimes(holds) => Condition::sometimes(move |model: &Self, state| {
-                !state.is_stable && holds(&model.model, &state.actors)
+                (!state.is_stable || model.throughout.contains(&name))
+                    && holds(&model.model, &state.actors)
             }),
             Condition::EveryStep(holds) => {
                 Condition::every_step(move |model: &Self, from, action, to| {

@@ -198,7 +198,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         // A client whose receivers are all down has no step.
         clocks.client = client.filter(|it| !self.requests(state, *it).is_empty());
         clocks.stopwatch.waits = vec![Wait::default(); self.liveness.len()];
-        clocks.stabilise();
+        clocks.stabilise(self.is_timed_from_start);
     }
 
     /// The client's deliveries to running actors.

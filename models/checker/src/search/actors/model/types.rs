@@ -1,9 +1,11 @@
 //! The bounds on the types of an actor model.
 
+use std::borrow::Cow;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::time::Duration;
 
-use stateright::actor::{Actor, ActorModelAction};
+use stateright::actor::{Actor, ActorModelAction, Out};
 
 /// An actor that [`actors`](crate::actors) accepts. The bounds are those of Stateright's own
 /// searches, and every actor that meets them implements this trait.
@@ -35,3 +37,19 @@ pub trait History: Clone + Debug + Hash + PartialEq + Send + Sync {}
 impl<H: Clone + Debug + Hash + PartialEq + Send + Sync> History for H {}
 
 pub type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
+
+/// Takes an actor's steps in one sampled run. It has a state and a timer that no property sees.
+///
+/// This trait is public for `quorate-actors`, and may change in any release.
+pub trait Host<A: Actor> {
+    /// Handles an action, or else its own timeout. Returns a duration if it sets its timer.
+    fn step(
+        &mut self,
+        state: &mut Cow<'_, A::State>,
+        action: Option<Action<A>>,
+        out: &mut Out<A>,
+    ) -> Option<Duration>;
+
+    /// Its timer, as a run shows it.
+    fn timer(&self) -> &'static dyn Debug;
+}

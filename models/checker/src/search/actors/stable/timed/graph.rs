@@ -152,10 +152,21 @@ impl<'b> Walker<'_, 'b> {
         for &envelope in network {
             (self.context.configurations).add_route(envelope);
         }
+        let mut fresh = Vec::new();
+        if self.graph.goal.has_fresh_timers {
+            fresh.extend(
+                self.context
+                    .configurations
+                    .spans(configuration)
+                    .iter()
+                    .map(|it| it.0),
+            );
+            fresh.sort_unstable();
+        }
         let words = exchanges.begin(
             self.context.configurations,
             (configuration, watch),
-            &[],
+            &fresh,
             network,
         );
         self.graph

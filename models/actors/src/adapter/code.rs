@@ -1,0 +1,70 @@
+//! The places at which a mutant can change the nodes' code.
+
+use std::fmt::{self, Debug};
+
+use quorate::protocol::{Input, Protocol};
+use quorate::timing::{Durations, Timeouts};
+
+/// The timers that a step sets or cancels, in order. A timer that is cancelled has no range.
+pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
+pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
+
+/// Changes the state or the input before a step.
+pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
+/// Changes a step's timers. It sees the state before the step, and the ranges after it.
+pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
+pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
+
+#[derive(Clone, Debug)]
+pub struct Bug<P: Protocol> {
+    pub tamper: Tamper<P>,
+    pub retime: Retime<P>,
+}
+
+impl<P: Protocol> Bug<P> {
+    pub fn none() -> Self {
+        Self {
+            tamper: |_, _| (),
+            retime: |_, _, _, _| (),
+        }
+    }
+
+    pub fn around(
+        &self,
+        before: &P::State,
+        mut input: Input<P>,
+        timeouts: &dyn Timeouts<P::State, P::Timer>,
+        step: impl FnOnce(P::State, Input<P>) -> Stepped<P>,
+    ) -> Stepped<P> {
+        let mut state = before.clone();
+        (self.tamper)(&mut state, &mut input);
+        let (after, mut timers) = step(state, input.clone());
+        (self.retime)(before, &input, &mut timers, &|it| {
+            timeouts.range(&after, it)
+        });
+        (after, timers)
+    }
+}
+
+/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants) changes it.
+pub struct Code<P: Protocol, R: ?Sized + 'static> {
+    /// The protocol's rules.
+    pub rules: &'static R,
+    pub(crate) bug: Bug<P>,
+}
+
+impl<P: Protocol, R: ?Sized> Code<P, R> {
+    /// The nodes' code with your own rules.
+    pub fn with_rules(rules: &'static R) -> Self {
+        Self {
+            rules,
+            bug: Bug::none(),
+        }
+    }
+}
+
+impl<P: Protocol, R: ?Sized> Debug for Code<P, R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Code").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,82 @@
+//! One planted bug for the sampled line of each model. Its size and its property are those of the line.
+
+use quorate::protocol::{Input, Protocol};
+use quorate::replicated_log::Timer;
+use quorate::{multi_paxos, paxos, raft, two_phase_commit as tpc};
+
+use super::{Code, DECIDES, Mutant, SETTLES};
+use crate::adapter::code::Timers;
+use crate::multi_paxos::MultiPaxos;
+use crate::paxos::Paxos;
+use crate::raft::Raft;
+use crate::two_phase_commit::TwoPhaseCommit;
+
+/// Lets a timer run for exactly this fraction of its least duration.
+fn fix<P: Protocol>(timers: &mut Timers<P>, timer: &P::Timer, divisor: u32) {
+    for range in timers
+        .iter_mut()
+        .filter(|it| it.0 == *timer)
+        .flat_map(|it| &mut it.1)
+    {
+        *range = *range.start() / divisor..=*range.start() / divisor;
+    }
+}
+
+pub fn two_phase_commit() -> Mutant<TwoPhaseCommit, dyn tpc::Rules> {
+    Code::<TwoPhaseCommit, _>::retiming(|_, _, timers, _| {
+        for (_, range) in timers
+            .iter_mut()
+            .filter(|it| matches!(it.0, tpc::Timer::Deadline(_)))
+        {
+            *range = range.as_ref().map(|it| *it.start()..=*it.end() * 2);
+        }
+    })
+    .named(
+        "late-deadline",
+        "the coordinator forgets",
+        "the coordinator's deadline may take twice as long",
+    )
+}
+
+pub fn paxos() -> Mutant<Paxos, dyn paxos::Rules> {
+    Code::<Paxos, _>::retiming(|_, _, timers, _| {
+        let at_once = std::time::Duration::from_millis(1);
+        for range in timers
+            .iter_mut()
+            .filter(|it| it.0 == paxos::Timer::Campaign)
+            .flat_map(|it| &mut it.1)
+        {
+            *range = at_once..=at_once;
+        }
+    })
+    .named(
+        "no-back-off",
+        DECIDES,
+        "a rejected proposer starts its next ballot at once",
+    )
+    .at("--acceptors=5")
+}
+
+pub fn raft() -> Mutant<Raft, dyn raft::Rules> {
+    Code::<Raft, _>::retiming(|_, _, timers, _| fix::<Raft>(timers, &Timer::Election, 1))
+        .named(
+            "fixed-timeouts",
+            SETTLES,
+            "election timeouts have no randomness",
+        )
+        .at("--servers=5")
+}
+
+pub fn multi_paxos() -> Mutant<MultiPaxos, dyn multi_paxos::Rules> {
+    Code::<MultiPaxos, _>::retiming(|_, input, timers, _| {
+        if matches!(input, Input::Timeout(Timer::Election)) {
+            fix::<MultiPaxos>(timers, &Timer::Election, 6);
+        }
+    })
+    .named(
+        "impatient-candidate",
+        SETTLES,
+        "a candidate gives up its ballot after a sixth of its timeout",
+    )
+    .at("--servers=5")
+}

@@ -1,0 +1,43 @@
+//! Samples the models with the links and the disks of real nodes.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::time::Duration;
+
+use quorate::protocol::Protocol;
+use quorate_checker::entry::UsageError;
+use quorate_checker::report::SampleReport;
+use quorate_checker::{CheckableActor, Liveness, Sampling};
+
+use crate::Check;
+use crate::adapter::Node;
+use crate::adapter::slow_disk::SlowDisk;
+
+/// The time that chapter 9 of Ongaro's thesis measures.
+pub fn has_leader<P: Protocol + Clone + 'static>(
+    servers: u8,
+    leads: fn(&P::State) -> bool,
+) -> Liveness<Node<P>> {
+    let servers = usize::from(servers);
+    Liveness::eventually_always("a leader exists", move |running| {
+        running.iter().any(|it| leads(it.1))
+    })
+    .tolerating((servers - 1) / 2, 0..servers)
+}
+
+/// Links keep their order, as the nodes' connections do.
+pub fn sample<P, H>(
+    mut check: Check<P, H>,
+    settings: &Sampling,
+    sync: Duration,
+) -> Result<SampleReport, UsageError>
+where
+    P: Protocol + Clone + 'static,
+    Node<P>: CheckableActor,
+    H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
+{
+    if !sync.is_zero() {
+        check = check.hosted(move |node| Box::new(SlowDisk::new(node, sync)));
+    }
+    check.ordered_links().sample(settings)
+}

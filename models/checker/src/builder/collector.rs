@@ -1,0 +1,236 @@
+//! Takes the runs of a sample on all threads, and collects their results in the order of the seeds.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use itertools::Itertools;
+
+use crate::cli::{interrupt, named_by};
+use crate::reports::report::RunReport;
+use crate::reports::samples::{Distribution, SampleReport};
+use crate::search::Settings;
+use crate::search::actors::{Beginning, DELIVERIES_END, Sampler, Sampling, Target, Trial, Wait};
+use crate::search::explore::panic_message;
+use crate::search::monitor::Monitor;
+use crate::search::subsumption::map_chunks;
+
+/// The runs between two collections of results.
+const BATCH: usize = 128;
+/// A slow run shows at most this many states.
+const SHOWN_MAX: usize = 300;
+
+/// The indexes of the selected targets. Each keeps only its selected sets of actors that are down.
+fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
+    let (known, mut names) = (
+        Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
+        Vec::new(),
+    );
+    for text in &settings.property {
+        let unknown = || {
+            format!(
+                "no liveness property is named {text:?}; the model has {:?}",
+                known.iter().map(|it| it.0).collect_vec()
+            )
+        };
+        names.extend(named_by(text, &known).ok_or_else(unknown)?);
+    }
+    let selected = targets
+        .iter()
+        .positions(|it| names.contains(&it.name) || names.is_empty() && it.expected)
+        .collect_vec();
+    for index in &selected {
+        let Target { name, downs, .. } = &mut targets[*index];
+        let count = settings
+            .down
+            .or(downs.iter().map(Vec::len).max())
+            .unwrap_or(0);
+        downs.retain(|it| it.len() == count);
+        if downs.is_empty() {
+            return Err(format!(
+                "{name:?} tolerates no set of {count} actors that are down"
+            ));
+        }
+    }
+    Ok(selected)
+}
+
+pub fn collect(
+    sampler: &dyn Sampler,
+    settings: &Sampling,
+    report: SampleReport,
+) -> Result<SampleReport, String> {
+    sampler.refusal().map_or(Ok(()), Err)?;
+    if settings.delays.is_empty() || settings.runs == 0 || settings.horizon.is_zero() {
+        return Err("the delays must go from the least to the longest, and the runs and the horizon must be positive".to_owned());
+    }
+    if sampler.is_timed_from_start() && settings.from.contains(&Beginning::Faults) {
+        return Err("a model that is timed from its start has no walk with faults".to_owned());
+    }
+    let (mut targets, mut limits) = (sampler.targets(), Settings::default());
+    let selected = select(&mut targets, settings)?;
+    limits.options.interrupt = Some(&interrupt::FLAG);
+    limits.options.time_max = settings.time.map(|it| Duration::from_secs(it.get()));
+    limits.options.threads = settings
+        .threads
+        .map_or(limits.options.threads, |it| it.get().into());
+    let mut collector = Collector {
+        sampler,
+        settings,
+        targets,
+        monitor: Monitor::start(&limits),
+        report,
+    };
+    let mut all = selected.into_iter().map(Some).pad_using(1, |_| None);
+    collector.report.stopped = all.try_for_each(|it| collector.measure(it)).err();
+    collector.report.seconds = collector.monitor.elapsed().as_secs_f64();
+    sampler.refusal().map_or(Ok(collector.report), Err)
+}
+
+struct Collector<'a> {
+    sampler: &'a dyn Sampler,
+    settings: &'a Sampling,
+    targets: Vec<Target>,
+    monitor: Monitor<'a>,
+    report: SampleReport,
+}
+
+impl<'a> Collector<'a> {
+    /// Samples one target in each way. The error says why the sampling stops.
+    fn measure(&mut self, target: Option<usize>) -> Result<(), String> {
+        let (settings, down) = (
+            self.settings,
+            target.map_or(0, |it| self.targets[it].downs[0].len()),
+        );
+        let ways = [
+            (Beginning::Start, true),
+            (Beginning::Faults, !self.sampler.is_timed_from_start()),
+            (Beginning::Failover, down > 0),
+        ];
+        let ways = ways
+            .into_iter()
+            .filter(|it| settings.from.contains(&it.0) || settings.from.is_empty() && it.1);
+        let (name, quantile) = target.map_or((DELIVERIES_END, None), |it| {
+            (self.targets[it].name, self.targets[it].quantile)
+        });
+        let (demand, mut all) = (
+            settings
+                .within
+                .map(|it| (settings.percent, it))
+                .or(quantile),
+            Vec::new(),
+        );
+        for (from, _) in ways {
+            let mut trial = Trial {
+                settings,
+                target,
+                from,
+                seed: 0,
+                is_open: Vec::new(),
+                recorded: 0..0,
+            };
+            let waits = self.run_all(&mut trial)?;
+            let mut own = Distribution::new(
+                (name, from, down),
+                waits.iter().map(|it| it.1.time).collect(),
+                demand,
+            );
+            if let Some((seed, Wait { states, .. })) =
+                waits.into_iter().rev().max_by_key(|it| it.1.time)
+            {
+                (own.slowest_seed, trial.seed, trial.recorded) = (
+                    Some(seed),
+                    seed,
+                    states.start..states.end.min(states.start + SHOWN_MAX),
+                );
+            }
+            all.push((own, trial));
+        }
+        // A way that never breaks the goal is omitted, unless it was requested or no other does.
+        if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
+            all.retain(|it| it.0.runs > 0);
+        }
+        if let Some((own, trial)) = all
+            .iter_mut()
+            .filter(|it| it.0.runs > 0)
+            .max_by_key(|it| it.0.times.last().copied())
+        {
+            let title = format!(
+                "the slowest sampled run of “{name}”: {}, seed {}",
+                own.beginning(),
+                trial.seed
+            );
+            own.slowest = Some(self.record(trial, title.leak(), false));
+        }
+        self.report.unmeasured.retain(|it| *it != name);
+        self.report
+            .distributions
+            .extend(all.into_iter().map(|it| it.0));
+        Ok(())
+    }
+
+    fn record(&mut self, trial: &Trial<'_>, title: &'static str, is_violation: bool) -> RunReport {
+        let (_, course) = trial.run(
+            self.sampler,
+            &self.targets,
+            &Monitor::start(&Settings::default()),
+        );
+        self.report
+            .recording
+            .add(title, is_violation, &course.moments)
+    }
+
+    /// Returns the seed and the wait of each run whose goal was due.
+    fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
+        let seeds = Vec::from_iter(
+            (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),
+        );
+        let (mut threads, mut waits) =
+            (vec![(); self.monitor.settings.options.threads], Vec::new());
+        for batch in seeds.chunks(BATCH) {
+            trial.is_open = self
+                .report
+                .observations
+                .iter()
+                .map(|it| it.seed.is_none())
+                .collect();
+            let results = map_chunks(&mut threads, (batch, 1), |(), seed| {
+                let run = || {
+                    Trial {
+                        seed: seed[0],
+                        ..trial.clone()
+                    }
+                    .run(self.sampler, &self.targets, &self.monitor)
+                };
+                catch_unwind(AssertUnwindSafe(run)).map(|(wait, course)| (wait, course.shown))
+            });
+            for (&seed, result) in batch.iter().zip(results) {
+                let (wait, shown) = result.map_err(|it| {
+                    self.report.panic = Some(format!("{} (seed {seed})", panic_message(&*it)));
+                    "when the model panicked".to_owned()
+                })?;
+                waits.extend(wait.map(|it| (seed, it)));
+                for (index, states) in shown {
+                    let it = &mut self.report.observations[index];
+                    if *it.seed.get_or_insert(seed) == seed && it.expected != it.is_witness {
+                        let name = it.property;
+                        self.report.observations[index].counterexample = Some(self.record(
+                            &Trial {
+                                seed,
+                                recorded: 0..states,
+                                ..trial.clone()
+                            },
+                            name,
+                            true,
+                        ));
+                    }
+                }
+            }
+            self.monitor
+                .limit(0, 0)
+                .and_then(|it| it.stopped())
+                .or_else(|| self.sampler.refusal())
+                .map_or(Ok(()), Err)?;
+        }
+        Ok(waits)
+    }
+}

@@ -1,0 +1,210 @@
+//! The command `sample`.
+//!
+//! This module is public for `quorate-actors`, and may change in any release.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{ArgMatches, Args, Command, FromArgMatches};
+use itertools::Itertools;
+
+use super::layout::count;
+use super::{AddedCommand, Format, Table, interrupt, json, paragraph, print};
+use crate::explorer::{About, DEFAULT_ADDRESS, Opened, Site};
+use crate::reports::listed::UsageError;
+use crate::reports::report::Outcome;
+use crate::reports::samples::{Distribution, SampleReport};
+use crate::search::actors::Sampling;
+
+/// The flags of `sample`.
+#[derive(Args, Debug)]
+pub struct SampleFlags {
+    /// The runs to take.
+    #[command(flatten)]
+    pub sampling: Sampling,
+    /// Print the slowest or a stuck run of each liveness property
+    #[arg(long, global = true)]
+    worst_run: bool,
+    /// Write a plot of the distributions to this SVG file
+    #[arg(long, global = true, value_name = "FILE")]
+    plot: Option<PathBuf>,
+    /// Open the slowest runs and the violations in Stateright's Explorer
+    #[arg(long, global = true)]
+    explore: bool,
+    /// The Explorer's address; port 0 takes a free one
+    #[arg(long, global = true, value_name = "HOST:PORT", default_value = DEFAULT_ADDRESS)]
+    address: String,
+}
+
+/// A time in whole milliseconds, or "stuck".
+pub fn rounded(time: Option<Duration>) -> String {
+    time.map_or("stuck".to_owned(), |it| {
+        count((it.as_secs_f64() * 1e3).round() as usize)
+    })
+}
+
+fn print_distributions(all: &[Distribution]) {
+    paragraph(&format!(
+        "\n≈ {}{}",
+        all[0].property,
+        all[0]
+            .demand()
+            .map(|it| format!("; demanded: {it}"))
+            .unwrap_or_default()
+    ));
+    let mut table = Table::new([
+        "from", "runs", "stuck", "mean ms", "median", "99%", "max", "",
+    ]);
+    for it in all {
+        let verdict = match (it.is_met, it.within) {
+            _ if it.runs == 0 => "the goal was never false",
+            (Some(true), _) => "met",
+            (Some(false), _) => "MISSED",
+            (None, Some(_)) => "too few runs",
+            (None, None) => "",
+        };
+        let times = [it.mean, it.median, it.p99, it.max].map(|time| {
+            if it.runs > 0 {
+                rounded(time)
+            } else {
+                String::new()
+            }
+        });
+        table.row(
+            [it.beginning(), count(it.runs), count(it.stuck)]
+                .into_iter()
+                .chain(times)
+                .chain([verdict.to_owned()]),
+        );
+    }
+    print(&table.to_string());
+}
+
+/// Prints a report without its conclusion.
+pub fn print_sample(report: &SampleReport, has_runs: bool) {
+    paragraph(&format!("Sampled, not exhaustive: {}.", report.method()));
+    for all in report
+        .distributions
+        .chunk_by(|one, next| one.property == next.property)
+    {
+        print_distributions(all);
+        for it in all.iter().filter(|_| has_runs) {
+            if let Some((run, seed)) = it.slowest.as_ref().zip(it.slowest_seed) {
+                paragraph(&format!(
+                    "The slowest run ({}, seed {seed}) begins:",
+                    it.beginning()
+                ));
+                run.actions().iter().for_each(|line| paragraph(line));
+            }
+        }
+    }
+    print("");
+    let labels = [
+        (false, false, "≈ no run violates"),
+        (true, true, "✓ a run reaches"),
+        (true, false, "? no run reaches"),
+        (false, true, "✗ a run violates"),
+    ];
+    for (is_witness, is_shown, label) in labels {
+        let alike = report
+            .observations
+            .iter()
+            .filter(|it| (it.is_witness, it.seed.is_some()) == (is_witness, is_shown));
+        Some(alike.map(|it| it.property).join("; "))
+            .filter(|it| !it.is_empty())
+            .inspect(|names| paragraph(&format!("{label}: {names}")));
+    }
+    if !report.unmeasured.is_empty() {
+        paragraph(&format!("Not measured: {}", report.unmeasured.join("; ")));
+    }
+    for it in &report.observations {
+        if let Some((run, seed)) = it.counterexample.as_ref().zip(it.seed) {
+            paragraph(&format!(
+                "\nThe counterexample to “{}” (seed {seed}):",
+                it.property
+            ));
+            run.narrated().iter().for_each(|line| paragraph(line));
+        }
+    }
+    report
+        .panic
+        .iter()
+        .for_each(|it| paragraph(&format!("The model panicked: {it}")));
+    report
+        .stopped
+        .iter()
+        .for_each(|it| paragraph(&format!("The sampling stopped {it}.")));
+}
+
+impl SampleFlags {
+    /// Takes the sample, and presents it as the flags ask.
+    ///
+    /// # Errors
+    ///
+    /// If a setting is invalid, or the plot or the address is unusable.
+    pub fn run(
+        &self,
+        format: Format,
+        sample: &dyn Fn(&Sampling) -> Result<SampleReport, UsageError>,
+    ) -> Result<Outcome, UsageError> {
+        let site = self
+            .explore
+            .then(|| Site::claim(&self.address))
+            .transpose()
+            .map_err(|it| UsageError(it.to_string()))?;
+        if site.is_none() {
+            interrupt::listen();
+        }
+        let report = sample(&self.sampling)?;
+        match format {
+            Format::Json => json(&report),
+            Format::Table => {
+                print_sample(&report, self.worst_run);
+                paragraph(match report.outcome() {
+                    Outcome::AsExpected => {
+                        "Nothing unexpected was sampled. That is evidence, and no proof."
+                    }
+                    Outcome::NotAsExpected => "FAILED: --worst-run and --explore show the runs.",
+                    Outcome::NotExhausted => {
+                        "UNDECIDED: see --worst-run, or raise --runs, --horizon-ms or --time."
+                    }
+                });
+            }
+        }
+        if let Some(file) = &self.plot {
+            std::fs::write(file, report.plot())
+                .map_err(|it| UsageError(format!("cannot write {file:?}: {it}")))?;
+        }
+        let Some(site) = site else {
+            return Ok(report.outcome());
+        };
+        site.announce().map_err(|it| UsageError(it.to_string()))?;
+        let about = About {
+            model: "sampled runs",
+            instance: report.method(),
+            ..About::default()
+        };
+        site.serve_stateright(Opened {
+            about,
+            exhibit: report.recording.exhibit(),
+        })
+    }
+}
+
+/// The command of a user's program, with its way to take a sample.
+pub(crate) struct SampleCommand<F>(pub F);
+
+impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand
+    for SampleCommand<F>
+{
+    fn command(&self) -> Command {
+        SampleFlags::augment_args(Command::new("sample"))
+            .about("Sample timed runs in which messages have delays")
+    }
+
+    fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
+        SampleFlags::from_arg_matches(matches)
+            .map_err(|it| UsageError(it.to_string()))?
+            .run(format, &self.0)
+    }
+}

@@ -1,0 +1,121 @@
+//! Sampled runs as a model, so that reports and Explorers can show them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use stateright::Model;
+
+use super::ActorView;
+use super::reading::{Action, Reader, State, Text};
+use crate::properties::{Condition, Property, Run};
+use crate::reports::exhibit::{Exhibit, Found};
+use crate::reports::report::RunReport;
+use crate::search::actors::Moment;
+use crate::search::model_stepper::explore_model;
+
+#[derive(Clone, Debug)]
+struct Recorded {
+    title: &'static str,
+    is_violation: bool,
+    moments: Vec<(Option<Duration>, Action, State)>,
+}
+
+/// A state is the index of a run, and a position in it.
+#[derive(Clone, Debug, Default)]
+pub struct Recording {
+    pub names: Vec<String>,
+    runs: Vec<Recorded>,
+}
+
+impl Model for Recording {
+    type State = (usize, usize);
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<(usize, usize)> {
+        (0..self.runs.len()).map(|run| (run, 0)).collect()
+    }
+
+    fn actions(&self, &(run, at): &(usize, usize), actions: &mut Vec<Action>) {
+        actions.extend(self.runs[run].moments.get(at + 1).map(|it| it.1.clone()));
+    }
+
+    fn next_state(&self, &(run, at): &(usize, usize), _: Action) -> Option<(usize, usize)> {
+        Some((run, at + 1))
+    }
+}
+
+impl Recording {
+    fn view(&self) -> ActorView<Self> {
+        let reader = Reader::<Self> {
+            state: |all, &(run, at)| all.runs[run].moments[at].2.clone(),
+            action: Clone::clone,
+            time: |all, &(run, at), _| all.runs[run].moments[at + 1].0,
+            is_overdue: |_, _, _| false,
+        };
+        ActorView::with_reader(self.names.clone(), reader)
+    }
+
+    /// Adds a run, and describes it.
+    pub fn add(
+        &mut self,
+        title: &'static str,
+        is_violation: bool,
+        moments: &[Moment],
+    ) -> RunReport {
+        let read = |it: &Moment| {
+            let mut state = State::read(&it.state);
+            for (id, timer, expiry) in &it.timers {
+                state.actors[usize::from(*id)]
+                    .expiries
+                    .push((Text::read(timer), [*expiry; 2]));
+            }
+            let stabilises = Action::Stabilise(Vec::new(), state.in_flight.is_empty(), None);
+            (
+                it.time,
+                it.action.as_deref().map_or(stabilises, Action::read),
+                state,
+            )
+        };
+        let (moments, mut run) = (
+            Vec::from_iter(moments.iter().map(read)),
+            Run::<Self>::of((self.runs.len(), 0)),
+        );
+        run.steps
+            .extend((1..moments.len()).map(|at| (moments[at].1.clone(), (self.runs.len(), at))));
+        self.runs.push(Recorded {
+            title,
+            is_violation,
+            moments,
+        });
+        self.view().describe(self, &run)
+    }
+
+    /// The end of each run shows a property with its title.
+    pub fn exhibit(self) -> Exhibit {
+        let properties = self.runs.iter().enumerate().map(|(index, it)| {
+            let last = (index, it.moments.len() - 1);
+            Property::holds(
+                it.title,
+                match it.is_violation {
+                    true => Condition::always(move |_, state| *state != last),
+                    false => Condition::sometimes(move |_, state| *state == last),
+                },
+            )
+        });
+        let (properties, view) = (properties.collect(), self.view());
+        Exhibit::of_shared(
+            Arc::new(self),
+            properties,
+            Vec::new(),
+            view,
+            |model, properties, _, it| Found {
+                exhausted: false,
+                stopped: Some("after these sampled runs".to_owned()),
+                ..Found::of(
+                    model,
+                    &explore_model((model, properties, &[]), None, it.settings),
+                )
+            },
+        )
+    }
+}

@@ -1,0 +1,44 @@
+//! The exact binomial test of a quantile.
+
+/// The chance of each wrong answer, if the true share of timely runs is exactly the demanded one.
+const ERROR: f64 = 0.05;
+
+/// The chance that at most `count` of `runs` are late, if each is late with this chance.
+fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
+    // The terms are logarithms, because the first ones underflow in a large sample.
+    let terms = (0..=count).scan(runs as f64 * (-chance).ln_1p(), |term, late| {
+        let ratio = (runs - late) as f64 / (late + 1) as f64 * chance / (1.0 - chance);
+        Some(std::mem::replace(term, *term + ratio.ln()).exp())
+    });
+    terms.sum()
+}
+
+/// Whether `percent` of all runs are timely, given a sample. `None` if the sample is too small to tell.
+pub fn meets(percent: f64, late: usize, runs: usize) -> Option<bool> {
+    let chance = 1.0 - percent / 100.0;
+    if at_most(late, runs, chance) <= ERROR {
+        return Some(true);
+    }
+    (late > 0 && at_most(late - 1, runs, chance) >= 1.0 - ERROR).then_some(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::meets;
+
+    #[test]
+    fn the_sample_sizes_are_those_of_wilks_and_a_large_sample_is_decided() {
+        for (percent, late, runs) in [(95.0, 0, 59), (95.0, 1, 93), (99.0, 0, 299), (99.0, 1, 473)]
+        {
+            assert_eq!(
+                [runs - 1, runs].map(|it| meets(percent, late, it)),
+                [None, Some(true)]
+            );
+        }
+        assert_eq!(
+            [9_800, 10_000, 10_200].map(|it| meets(99.0, it, 1_000_000)),
+            [Some(true), None, Some(false)]
+        );
+        assert_eq!(meets(99.0, 0, 0), None);
+    }
+}

@@ -1,0 +1,62 @@
+//! The command `sample`.
+
+use quorate_actors::catalogue::Model;
+use serde_json::Value;
+
+use crate::run;
+
+/// The exit status, and the distribution of a sample that has only one.
+fn sampled(arguments: &str) -> (i32, Value) {
+    let (status, text) = run(&format!("sample {arguments} --format json"));
+    let report: Value = serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text}"));
+    (status, report["distributions"][0].clone())
+}
+
+#[test]
+fn each_sampled_line_of_the_summary_has_a_mutant_that_misses_its_quantile() {
+    for model in Model::all() {
+        let (command, mutant) = (model.names().command, model.sampled_line().mutant.mutant);
+        let (status, text) = run(&format!(
+            "sample {command} --mutant {mutant} --runs 20 --from start"
+        ));
+        assert!(
+            status == 1 && text.contains("MISSED") && !text.contains("a run violates"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn plain_raft_is_within_a_tenth_of_the_means_in_ongaros_thesis() {
+    let flags = "--servers 5 --election-max-milliseconds 600 --from failover --at-timeout --property exists";
+    for (down, thesis) in [(1, 475.0), (2, 650.0)] {
+        let mean = sampled(&format!(
+            "raft {flags} --down {down} --runs 500 --horizon-ms 6000"
+        ))
+        .1["mean"]
+            .as_f64()
+            .unwrap();
+        assert!((mean / thesis - 1.0).abs() < 0.1, "{mean}");
+    }
+}
+
+#[test]
+fn an_election_takes_a_timeout_a_round_trip_and_two_syncs() {
+    let flags = "--servers 2 --election-max-milliseconds 9000 --delay-ms 5 --from start --property exists --runs 1";
+    let [fast, slow] = [0, 7].map(|sync| {
+        sampled(&format!("raft {flags} --sync-ms {sync}")).1["max"]
+            .as_f64()
+            .unwrap()
+    });
+    assert_eq!((slow - fast).round(), 14.0);
+}
+
+#[test]
+fn deployed_logs_fail_over_at_the_limits_of_the_supported_links_and_disks() {
+    for log in ["raft", "multi-paxos"] {
+        let flags =
+            "--deployed --delay-ms 100 --sync-ms 300 --from failover --property new --runs 60";
+        let (status, times) = sampled(&format!("{log} {flags} --percent 90 --within-ms 12000"));
+        assert_eq!(status, 0, "{times}");
+    }
+}

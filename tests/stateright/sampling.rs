@@ -1,0 +1,306 @@
+//! Sampled runs with delays, and models that are timed from their start.
+
+use std::num::NonZeroU16;
+
+use itertools::Itertools;
+use quorate_checker::report::{Outcome, SampleReport};
+use quorate_checker::{
+    Beginning, Liveness, ModelCheck, PartialSynchrony, Running, Sampling, Search,
+};
+use stateright::Expectation::Always;
+use stateright::actor::Envelope;
+
+use crate::durations::{GOAL, milliseconds, report_of};
+use crate::durations_random::random_model;
+use crate::program::run;
+use crate::scripted::Do::*;
+use crate::scripted::On::*;
+use crate::scripted::{ANY, Scripted, Scripts, lossy, script};
+use crate::{assert_contains, property};
+
+type Check = ModelCheck<PartialSynchrony<Scripted, (), std::collections::BTreeSet<u8>>>;
+
+fn timed(model: Scripts) -> Check {
+    ModelCheck::new(model).partial_synchrony().with_durations()
+}
+
+fn settings([least, most]: [u32; 2], from: &[Beginning]) -> Sampling {
+    let mut settings = Sampling::with_delays(milliseconds(least)..=milliseconds(most));
+    (settings.from, settings.horizon) = (from.to_vec(), milliseconds(500));
+    settings
+}
+
+fn from_start(check: &Check, delays: [u32; 2]) -> SampleReport {
+    check
+        .sample(&settings(delays, &[Beginning::Start]))
+        .unwrap()
+}
+
+fn some_actor_finishes() -> Liveness<Scripted> {
+    Liveness::eventually_always(GOAL, |all| all.iter().any(|it| *it.1 == 1))
+}
+
+/// A timeout of 10 ms sends the message that reaches the goal.
+fn relay() -> Scripts {
+    lossy([
+        script(&[
+            (0, Start, &[SetFor(0, 10, 10)]),
+            (0, Timer(0), &[Send(1, 0)]),
+        ]),
+        script(&[(0, Message(0), &[Become(1)])]),
+    ])
+}
+
+#[test]
+fn a_uniform_delay_has_its_quantiles_on_any_number_of_threads() {
+    let [one, three] = [1, 3].map(|threads| {
+        let mut settings = settings([100, 200], &[Beginning::Start]);
+        settings.threads = NonZeroU16::new(threads);
+        timed(relay())
+            .liveness(some_actor_finishes())
+            .sample(&settings)
+            .unwrap()
+    });
+    assert_eq!(one.plot(), three.plot());
+    roxmltree::Document::parse(&one.plot()).unwrap();
+    let it = &one.distributions[0];
+    for (time, exact, error) in [
+        (it.mean, 160, 3),
+        (it.median, 160, 5),
+        (it.p99, 209, 1),
+        (it.max, 210, 1),
+    ] {
+        assert!(
+            time.unwrap().abs_diff(milliseconds(exact)) < milliseconds(error),
+            "{time:?}"
+        );
+    }
+    assert_contains(
+        &it.slowest.as_ref().unwrap().actions().concat(),
+        &["at 10 ms, actor 0's timer", "at 209."],
+    );
+}
+
+#[test]
+fn a_quantile_is_met_missed_or_too_close_to_tell() {
+    let outcome = |within| {
+        from_start(
+            &timed(relay()).liveness(some_actor_finishes().quantile(90.0, milliseconds(within))),
+            [100, 200],
+        )
+        .outcome()
+    };
+    assert_eq!(
+        [205, 200, 195].map(outcome),
+        [
+            Outcome::AsExpected,
+            Outcome::NotExhausted,
+            Outcome::NotAsExpected
+        ]
+    );
+}
+
+#[test]
+fn stuck_runs_count_in_the_quantiles() {
+    let report = from_start(&timed(relay()).liveness(some_actor_finishes()), [400, 500]);
+    let it = &report.distributions[0];
+    assert!(
+        (70..130).contains(&it.stuck) && it.median.is_some(),
+        "{}",
+        it.stuck
+    );
+    assert_eq!(
+        (it.runs, it.p99, it.mean, report.outcome()),
+        (1000, None, None, Outcome::NotExhausted)
+    );
+}
+
+#[test]
+fn a_goal_that_keeps_being_left_and_a_flood_of_messages_are_stuck() {
+    let beat = SetFor(0, 5, 5);
+    let flapping = script(&[
+        (0, Start, &[beat]),
+        (0, Timer(0), &[Become(1), beat]),
+        (1, Timer(0), &[Become(0), beat]),
+    ]);
+    let flooding = script(&[
+        (0, Start, &[Become(1), Send(0, 0)]),
+        (1, Message(0), &[Send(0, 0)]),
+    ]);
+    let mut settings = settings([0, 0], &[Beginning::Start]);
+    settings.runs = 2;
+    for actor in [flapping, flooding] {
+        let report = timed(lossy([actor]))
+            .liveness(some_actor_finishes())
+            .sample(&settings)
+            .unwrap();
+        assert_eq!(report.distributions[0].stuck, 2);
+    }
+}
+
+#[test]
+fn a_failover_stops_the_actor_that_matters_and_counts_from_then() {
+    let (beat, patience) = (SetFor(0, 10, 10), SetFor(0, 40, 40));
+    let primary = script(&[
+        (0, Start, &[Become(1), beat]),
+        (1, Timer(0), &[Send(1, 0), beat]),
+    ]);
+    let backup = script(&[(0, Message(0), &[patience]), (0, Timer(0), &[Become(1)])]);
+    let check = |down| {
+        timed(lossy([primary.clone(), backup.clone()]).max_crashes(1))
+            .liveness(some_actor_finishes().tolerating(1, down))
+    };
+    let mut settings = settings([3, 3], &[Beginning::Failover]);
+    let means = [false, true].map(|at_timeout| {
+        settings.at_timeout = at_timeout;
+        let it = &check(0..2).sample(&settings).unwrap().distributions[0];
+        (it.runs, (it.mean.unwrap().as_secs_f64() * 1e3).round())
+    });
+    assert_eq!(means, [(1000, 38.0), (1000, 43.0)]);
+    assert_eq!(
+        check(1..2).sample(&settings).unwrap().outcome(),
+        Outcome::NotExhausted
+    );
+}
+
+#[test]
+fn only_ordered_links_keep_their_order_and_an_invariant_sees_the_network() {
+    let actor = script(&[
+        (0, Start, &[Send(0, 0), Send(0, 1)]),
+        (0, Message(0), &[Become(1)]),
+    ]);
+    let check = timed(lossy([actor]).property(Always, "in order", |_, it| {
+        it.network.len() == 2 || *it.actor_states[0] == 1
+    }));
+    for delays in [[0, 0], [1, 9]] {
+        assert_eq!(
+            from_start(&check.clone().ordered_links(), delays).outcome(),
+            Outcome::AsExpected
+        );
+        assert_eq!(
+            from_start(&check, delays).observations[0]
+                .counterexample
+                .as_ref()
+                .unwrap()
+                .steps
+                .len(),
+            1
+        );
+    }
+}
+
+#[test]
+fn an_unusable_duration_is_refused_and_a_panic_has_its_seed() {
+    let check = timed(lossy([script(&[(ANY, Start, &[Set(0)])])]));
+    assert_contains(
+        &check.sample(&settings([1, 1], &[])).unwrap_err().0,
+        &["no positive least duration"],
+    );
+    let check = timed(relay()).with_liveness(|it| it.eventually_always(GOAL, |all| *all[9].1 == 1));
+    assert_contains(
+        &from_start(&check, [1, 1]).panic.unwrap(),
+        &["out of bounds", "seed 0"],
+    );
+}
+
+/// The longest sampled time as a share of the exhaustive worst case, if the model has one.
+fn share_of_worst_case(seed: u64) -> Option<f64> {
+    let random = &mut fastrand::Rng::with_seed(seed);
+    let (mut check, level) = (timed(random_model(random).max_crashes(1)), random.u32(1..5));
+    let reaches =
+        |level| move |all: &Running<'_, Scripted>| all.iter().map(|it| *it.1).sum::<u32>() >= level;
+    let mut liveness = match random.bool() {
+        true => Liveness::leads_to(GOAL, reaches(level.saturating_sub(2)), reaches(level)),
+        false => Liveness::eventually_always(GOAL, reaches(level)),
+    };
+    if random.bool() {
+        liveness = liveness.with_client(
+            milliseconds(3),
+            [0, 2].map(|it| Envelope {
+                src: 3.into(),
+                dst: it.into(),
+                msg: 1,
+            }),
+        );
+    }
+    let mut settings = settings([0, 0], &[Beginning::Start, Beginning::Faults]);
+    (settings.runs, settings.horizon) = (40, milliseconds(100));
+    if seed.is_multiple_of(2) {
+        (check, settings.from) = (check.timed_from_start(), vec![Beginning::Start]);
+    }
+    let check = check
+        .liveness(liveness.tolerating(random.usize(..2), [2]))
+        .state_limit(300);
+    let worst = report_of(&check, Search::Automatic)
+        .worst_cases
+        .first()?
+        .time?;
+    let all = check
+        .sample(&settings)
+        .unwrap()
+        .distributions
+        .into_iter()
+        .filter(|it| it.runs > 0);
+    let longest = all.map(|it| it.max.unwrap_or(settings.horizon)).max()?;
+    assert!(longest <= worst, "seed {seed}: {longest:?} > {worst:?}");
+    Some(longest.div_duration_f64(worst))
+}
+
+#[test]
+fn without_delays_no_sampled_run_of_a_random_model_exceeds_the_worst_case() {
+    for first in [0, 1] {
+        let shares = (first..300)
+            .step_by(2)
+            .filter_map(share_of_worst_case)
+            .collect_vec();
+        assert!(
+            shares.iter().filter(|it| **it > 0.9).count() >= 5,
+            "{shares:?}"
+        );
+    }
+}
+
+#[test]
+fn a_model_that_is_timed_from_its_start_has_fresh_timers() {
+    let timer = |least, most| {
+        script(&[
+            (0, Start, &[SetFor(0, least, most)]),
+            (0, Timer(0), &[Become(1)]),
+        ])
+    };
+    let verdicts = |second: u16| {
+        let model = lossy([timer(10, 20), timer(second, 30)]).property(Always, "own", |_, _| true);
+        let check = ModelCheck::new(model)
+            .always("order", |all, _| all[0] >= all[1])
+            .sometimes("overtakes", |all, _| all[0] < all[1]);
+        let report = check.partial_synchrony().timed_from_start().check();
+        ["order", "overtakes", "own"].map(|it| property(&report, it).holds)
+    };
+    assert_eq!(
+        [21, 20].map(verdicts),
+        [
+            [Some(true), Some(false), None],
+            [Some(false), Some(true), None]
+        ]
+    );
+}
+
+#[test]
+fn only_a_lease_that_counts_from_its_arrival_is_violated_and_only_with_delays() {
+    let lease = |arguments: &str| {
+        run(
+            env!("CARGO_BIN_EXE_lease"),
+            &arguments.split(' ').collect_vec(),
+        )
+    };
+    let sample = "sample --delay-ms 1..20 --runs 20";
+    for arguments in ["request", "arrival", &format!("request {sample}")] {
+        let (status, text) = lease(arguments);
+        assert_eq!(status, 0, "{text}");
+    }
+    let (status, text) = lease(&format!("arrival {sample}"));
+    assert!(
+        status == 1 && text.contains(" ms, client 1 receives Grant"),
+        "{text}"
+    );
+}
