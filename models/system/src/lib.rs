@@ -1,7 +1,7 @@
 //! Turns any [`Protocol`] into a `stateright::Model` with a network, disks, timers and faults.
 //!
-//! Start with [`ProtocolCheck`], which needs only a protocol, its requests and its properties. For an
-//! application of your own, build a [`System`] and pass it to [`explore`] or [`entry::in_system`].
+//! Start with [`ProtocolCheck`], which needs only a protocol, its requests and its properties. For
+//! your own application, build a [`System`] and pass it to [`explore`] or [`entry::in_system`].
 //!
 //! ```no_run
 //! use quorate::protocol::{ProcessId, Protocol};
@@ -53,7 +53,7 @@
 //! * [`promises`] states what each message and each output implies about the step that makes it.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
-//! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], which is the same instance in
+//! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], the same instance in
 //!   Stateright's `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
 //! * [`mod@cost`] counts the messages, message delays and log writes of one decision.

@@ -1,8 +1,8 @@
 //! Any protocol as a `stateright::actor::Actor`.
 //!
-//! These actors need nothing but a plain `ActorModel`, in which a step handles one event, saves and
-//! sends at once. They are meant for models without crashes, because a crash erases an actor's outputs
-//! and restores its used-up requests. [`ActorSystem`](crate::ActorSystem) keeps both.
+//! These actors need only a plain `ActorModel`, in which a step handles one event, saves and sends
+//! atomically. Use them in models without crashes, because a crash erases an actor's outputs and
+//! restores its used-up requests. [`ActorSystem`](crate::ActorSystem) has neither problem.
 //!
 //! Requests of the application are pseudo-timers; outputs are collected in the actor's state.
 
@@ -30,21 +30,21 @@ pub struct ProcessActor<P: Protocol> {
     pub protocol: P,
     /// The id of this process.
     pub me: ProcessId,
-    /// The application's requests to the process, each with how often it may be made; `None` for any number of times.
+    /// The requests to this process, each with a maximum count. `None` means no limit.
     pub requests: Vec<(P::Request, Option<u8>)>,
-    /// Whether the actor's state keeps an output as history. Others are forgotten: kept, they would only make more states.
+    /// Selects the outputs that the actor's state records. Recording fewer reduces the state space.
     pub keeps: fn(&P::Output) -> bool,
     /// Whether a timer that is set may fire.
     #[derive_where(skip(Debug))]
     pub permits: Permits<P>,
 }
 
-/// An actor's state: the process's, and what it has told.
+/// The state of an actor: the state of its process, and its recorded outputs.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct ActorState<P: Protocol> {
     /// The state of the process.
     pub process: P::State,
-    /// The outputs since the process came up, as far as they are kept.
+    /// The outputs recorded since the process last started.
     pub outputs: BTreeSet<P::Output>,
 }
 
@@ -106,7 +106,7 @@ impl<P: Protocol> ProcessActor<P> {
     }
 }
 
-/// Stores a state only if it is another: Stateright takes an untouched one for "nothing happened".
+/// Writes the state only if it changed, because Stateright treats a borrowed state as a no-op.
 fn replace<P: Protocol>(state: &mut Cow<'_, ActorState<P>>, next: ActorState<P>) {
     if **state != next {
         *state = Cow::Owned(next);
@@ -158,7 +158,7 @@ impl<P: Protocol> Actor for ProcessActor<P> {
     ) {
         let input = match timer {
             ActorTimer::Timer(set) if !(self.permits)(self.me, &state.process, set) => {
-                // It stays set: nothing has happened.
+                // Set the timer again, so that the step is a no-op.
                 return out.set_timer(timer.clone(), model_timeout());
             }
             ActorTimer::Timer(timer) => Input::Timeout(timer.clone()),

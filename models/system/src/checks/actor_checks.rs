@@ -1,4 +1,4 @@
-//! What a command line does with an [`ActorSystem`].
+//! Runs command-line checks and the Explorer on an [`ActorSystem`].
 
 use std::cell::LazyCell;
 use std::rc::Rc;
@@ -100,12 +100,12 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
     let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
     for verdict in &mut report.check.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
-            // Their runs need not be runs of the `ActorModel`.
+            // Counterexamples to these properties need not be runs of the `ActorModel`.
             (verdict.kind, verdict.address) = (KIND, None);
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Random walks would pass with an undecided property.
+            // Keep the failure for random walks, where an undecided property counts as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

@@ -1,11 +1,11 @@
-//! The CAP theorem over what is here: an adversary cuts the network, has something written on one side of the cut, and then reads on
-//! the other.
+//! Demonstrates the CAP theorem: partitions the network, writes on one side and reads on the other.
 //!
-//! Whoever reads there cannot tell whether anything was written. So either somebody waits for ever, or the read does not return what
-//! was written before (S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-tolerant Web
-//! Services*, SIGACT News 33(2), 2002, Theorem 1). That is no claim about all protocols: it is decided here, for each protocol, each
-//! cut and each two processes, which of the two it gives up. And it is shown that the reader cannot tell: what its side does in the run
-//! against the protocol, it can do although nothing was written.
+//! The reader cannot know whether the write happened, so either a client waits forever or the read
+//! is stale (S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent,
+//! Available, Partition-tolerant Web Services*, SIGACT News 33(2), 2002, Theorem 1). This module
+//! does not prove the theorem. It decides which guarantee one protocol gives up, for each partition
+//! and pair of processes. For a stale read, it also confirms that the reader's side can take the
+//! same steps without the write.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
@@ -23,12 +23,12 @@ use crate::ids::{self, Id, Scratch};
 use crate::model::{Application, System, SystemState};
 use crate::processes::Action;
 
-/// What a client may want.
+/// The kind of a client request.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Access {
-    /// To write.
+    /// A write.
     Write,
-    /// To read.
+    /// A read.
     Read,
 }
 
@@ -37,29 +37,29 @@ pub enum Access {
 pub enum Answer {
     /// The write has taken effect.
     Written,
-    /// The value that a read returns is that before all writes.
+    /// The read returned the initial value.
     Initial,
-    /// The value that a read returns is another one.
+    /// The read returned a value other than the initial one.
     Other,
-    /// An error, a refusal, a redirection, an unknown outcome. The client has no answer, and gets none.
+    /// An error, refusal, redirection or unknown outcome. The request counts as never answered.
     Refused,
 }
 
-/// What the adversary needs to know of a protocol.
+/// The interface through which the adversary uses a protocol.
 pub trait Served<P: Protocol>: Clone + Send + Sync + 'static {
-    /// Whether a process takes such requests.
+    /// Whether a process accepts this kind of request.
     fn takes(&self, protocol: &P, process: ProcessId, access: Access) -> bool;
 
-    /// A request for one object, which is always the same.
+    /// Builds a request. All requests must address the same object.
     fn request(&self, access: Access) -> P::Request;
 
-    /// The answer that an output gives to such a request; `None` if it gives none.
+    /// Interprets an output as a response to `access`, or returns `None` if it is unrelated.
     fn answer(&self, access: Access, output: &P::Output) -> Option<Answer>;
 
-    /// Whether the processes have come so far that they would answer: then the network is cut.
+    /// Whether the processes are ready to serve requests. The partition begins at that point.
     fn are_ready(&self, processes: &[&P::State]) -> bool;
 
-    /// The same state in other words, if states are to be taken for one that differ in numbers only: see [`Quotient`].
+    /// The canonical form of a state, if ballots or terms are renumbered: see [`Quotient`].
     fn canonical(
         &self,
         _system: &System<P, Adversary<Self>>,
@@ -80,20 +80,20 @@ pub struct Adversary<S> {
     reader: ProcessId,
 }
 
-/// What has become of a request.
+/// The status of a request.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Progress {
-    /// It was not made.
+    /// The request has not been submitted yet.
     Due,
-    /// It is never made.
+    /// The request is never submitted in this run.
     Omitted,
-    /// It has no answer.
+    /// The request awaits a response.
     Waits,
-    /// It has this answer.
+    /// The request has received this response.
     Answered(Answer),
 }
 
-/// What has become of the write, and of the read.
+/// The status of the write and of the read.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Asked {
     /// The write.
@@ -112,7 +112,7 @@ impl<P: Protocol + 'static, S: Served<P>> Application<P> for Adversary<S> {
         }
     }
 
-    /// With a write, and without.
+    /// One run includes the write, and the other omits it.
     fn initials(&self) -> Vec<Asked> {
         let without = Asked {
             write: Progress::Omitted,
@@ -165,31 +165,31 @@ impl<S> Adversary<S> {
     }
 }
 
-/// What a protocol gives up.
+/// The guarantee that a protocol gives up during a partition.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum GivenUp {
-    /// Somebody who writes, or reads, waits for ever.
+    /// The writer or the reader waits forever.
     Availability,
-    /// A read does not return what was written before it.
+    /// A read misses a write that completed before it.
     Linearizability,
 }
 
-/// One attack.
+/// The result for one writer, reader and partition.
 #[derive(Clone, Debug)]
 pub struct Attack {
-    /// The process at which something is written.
+    /// The process that receives the write.
     pub writer: ProcessId,
-    /// The process at which it is read.
+    /// The process that receives the read.
     pub reader: ProcessId,
-    /// The processes that the cut separates from process 0.
+    /// The side of the partition without process 0.
     pub cut: ProcessSet,
-    /// What the protocol gives up, with a run that shows it; none of both if it escapes.
+    /// The violated guarantee and a counterexample, or `None` if no violation was found.
     pub given_up: Option<(GivenUp, RunReport)>,
-    /// Whether the search came to its end.
+    /// Whether the search finished within its limits.
     pub is_decided: bool,
 }
 
-/// Attacks a protocol in every way: each two processes, and each cut between them.
+/// Tries every writer and reader, with every partition that separates them.
 pub fn attack<P, S>(served: &S, protocol: impl Fn() -> P) -> Vec<Attack>
 where
     P: Protocol + 'static,
@@ -237,8 +237,8 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers notice the cut. Messages across it would pile up without end, so a link holds a few only: more than processes on
-    // one side ever have in flight, for their timers wait until all messages have arrived.
+    // Accurate timers detect the partition. Links are bounded because blocked messages would pile
+    // up forever. Links within one side never fill, because timers wait for all deliveries.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -296,14 +296,14 @@ where
     }
 }
 
-/// Whether a state has the steps of its canonical form.
+/// Whether a state has the same transitions as its canonical form.
 fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool {
     model.commutes(state, &claimed(model.model.0).fairness, &[])
 }
 
 /// One attack on ids.
 struct Siege<'a> {
-    /// Its properties are linearizability, and then availability.
+    /// The first property is linearizability, and the others are availability.
     subject: &'a dyn Subject,
     /// The first state of the runs in which nothing is written.
     without: ids::state::State,
@@ -314,7 +314,7 @@ struct Siege<'a> {
 }
 
 impl Siege<'_> {
-    /// What the protocol gives up, and whether the search came to its end.
+    /// Returns the violated guarantee, if any, and whether the search finished.
     fn run(&self) -> (Option<(GivenUp, RunReport)>, bool) {
         let Claimed {
             model,
@@ -382,8 +382,8 @@ impl Siege<'_> {
     }
 }
 
-/// The state after a cut. The network parts as soon as the processes are ready, before the first request; or in the first state, if
-/// [`System::when`] finds no such moment.
+/// Partitions the network as soon as the processes are ready, before the first request. If
+/// [`System::when`] finds no ready state, the partition begins in `start`.
 fn cut_when_ready<P, S>(
     system: &System<P, Adversary<S>>,
     start: SystemState<P, Adversary<S>>,

@@ -1,4 +1,4 @@
-//! What a decision costs when nothing fails: messages, message delays and writes, counted on a run of the model.
+//! Counts the messages, message delays and log writes of one decision in a failure-free run.
 
 use std::collections::VecDeque;
 
@@ -17,23 +17,22 @@ use crate::processes::{Action, Event};
 pub struct Cost {
     /// Messages sent.
     pub messages: usize,
-    /// Those of them that go to another node, if roles share nodes.
+    /// Messages sent between different nodes, when one node hosts several roles.
     pub between_nodes: usize,
-    /// The longest chain of messages of which each waits for the one before, until those who wait for the decision
-    /// know it.
+    /// The length of the longest causal chain of messages until the decision is known.
     pub delays: usize,
-    /// Records that something waits for.
+    /// Forced log writes, which later effects wait for.
     pub forced: usize,
-    /// Records that nothing waits for.
+    /// Non-forced log writes.
     pub lazy: usize,
 }
 
-/// The cost of one decision of a model, for people and programs.
+/// One row of the cost table, also serialised as JSON.
 #[derive(Clone, Debug, Serialize)]
 pub struct CostReport {
     /// The model's name.
     pub model: &'static str,
-    /// How many processes there are of the role that there may be more of.
+    /// The number of processes in the role whose size can vary.
     pub processes: String,
     /// The run, in a few words.
     pub run: &'static str,
@@ -80,18 +79,18 @@ pub fn table(costs: &[CostReport]) -> AddedTable {
 /// The run whose cost is counted: its requests, and the part of it that counts.
 #[derive_where(Clone, Copy, Debug)]
 pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
-    /// The requests that the application makes, of all that it may make.
+    /// Selects which of the application's enabled requests are submitted.
     pub asks: fn(ProcessId, &P::Request) -> bool,
-    /// Whether it has come so far that it is counted; from there on it is, the step that led there included.
+    /// Counting begins with the step that leads to the first state that satisfies this predicate.
     pub begins: fn(&SystemState<P, A>) -> bool,
-    /// Whether those who wait for the decision know it: later messages delay nobody.
+    /// Whether all waiting processes know the decision. Later messages add no message delays.
     pub ends: fn(&SystemState<P, A>) -> bool,
-    /// On which node a process is, if roles share nodes.
+    /// The node that hosts a process, when roles share nodes.
     pub node: fn(&P, ProcessId) -> usize,
 }
 
-/// Counts a run to its end, in rounds: each delivers all that is in flight when it begins, as on a network whose
-/// links are all equally fast.
+/// Measures one complete run in synchronous rounds. Each round delivers the messages that were in
+/// flight at its start, as if all links had the same latency.
 pub fn cost<P, A>(protocol: P, application: A, counted: &Counted<P, A>) -> Cost
 where
     P: Protocol + 'static,
@@ -100,7 +99,7 @@ where
     cost_when(|_| true, protocol, application, counted)
 }
 
-/// The same from the moment on when this is true of all processes: until then the application asks for nothing.
+/// Like `cost`, but first runs the system without requests until `is_ready` holds.
 pub fn cost_when<P, A>(
     is_ready: impl Fn(&[&P::State]) -> bool,
     protocol: P,
@@ -113,9 +112,9 @@ where
 {
     let environment = Environment {
         network: NetworkKind::Bag,
-        // A message that is sent again while it is in flight is one more message.
+        // Count a retransmission even while an earlier copy is in flight.
         copies_max: u8::MAX,
-        // They fire until the processes are ready, and then no more.
+        // Timers fire only until the processes are ready.
         timers: Timers::Accurate,
         ..Environment::default()
     };

@@ -16,7 +16,7 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::Action;
 use crate::reductions::symmetry::{Permutable, orbits};
 
-/// Processes in Quorate's environment. `build` makes the model with its claims, each time the same.
+/// Wraps a system for the command line. `build` must return the same model on every call.
 pub fn in_system<P: Protocol, A: Application<P>>(
     build: impl Fn() -> Claimed<System<P, A>> + 'static,
 ) -> Box<dyn AnyModel>
@@ -28,7 +28,7 @@ where
     Box::new(SystemModel(Box::new(move || Box::new(build()))))
 }
 
-/// The same, of which states that differ in numbers only are one.
+/// Like `in_system`, but for a quotient of a system.
 pub fn in_quotient<P: Protocol, A: Application<P>>(
     build: impl Fn() -> Claimed<Quotient<System<P, A>>> + 'static,
 ) -> Box<dyn AnyModel>
@@ -40,7 +40,7 @@ where
     Box::new(SystemModel(Box::new(move || Box::new(build()))))
 }
 
-/// Processes in Quorate's environment. If some of them are interchangeable, states that differ only in which of them is which are one.
+/// Like `in_system`, but with symmetry reduction if `interchangeable` is given.
 pub fn in_system_or_orbits<P, A>(
     interchangeable: Option<Vec<ProcessSet>>,
     build: impl Fn() -> Claimed<System<P, A>> + 'static,

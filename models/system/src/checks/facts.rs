@@ -10,7 +10,7 @@ use crate::ids::state::{self, State};
 
 const HEADING: &str = "These facts break the property:";
 
-/// Empty unless the property is an invariant with a scope.
+/// Describes the violating parts of `state`. Empty unless the property is a scoped invariant.
 pub(super) fn of_invariant(subject: &dyn Subject, name: &str, state: &[Id]) -> Vec<String> {
     let found = outlines(subject).find_position(|it| it.name == name);
     let Some((index, outline)) = found.filter(|(_, it)| matches!(it.kind, Kind::Always)) else {

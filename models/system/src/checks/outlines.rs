@@ -20,7 +20,7 @@ pub(super) fn outlines<M: OfSystem>(
     typed: &dyn Fn(&[Id]) -> M::State,
 ) -> Vec<Outline> {
     let system = model.system();
-    // The search reports a panic of the model, with its run.
+    // Ignore a panic here, because the search will report it together with its run.
     let initial = catch_unwind(AssertUnwindSafe(|| system.initial_ids())).unwrap_or_default();
     let state = initial.first().map(|state| typed(state));
     let step = first_step(&system.on_ids(), &initial);

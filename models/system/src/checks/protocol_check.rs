@@ -35,8 +35,7 @@ struct Added {
     settles: bool,
 }
 
-/// A protocol with the requests to submit and the properties to check. `docs/your-own/tutorial.md` has a
-/// complete example.
+/// A protocol with requests and properties to check. `docs/your-own/tutorial.md` has an example.
 ///
 /// One invariant is built in: the records that a process has written add up to
 /// [`Protocol::durable`] of its state.
@@ -47,7 +46,7 @@ struct Added {
 /// far as the environment allows it, they also assume that timers fire, writes complete, processes
 /// recover, partitions heal and the system stabilises. Faults never have to happen.
 ///
-/// All of these assumptions are weak, except that of timers that wait until the system is idle.
+/// These assumptions are weak, except that timers which wait for quiescence are strongly fair.
 #[derive(Clone, Debug)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ProtocolCheck<P: Protocol + 'static> {
@@ -55,7 +54,7 @@ pub struct ProtocolCheck<P: Protocol + 'static> {
     script: Script<P>,
     environment: Environment,
     properties: Vec<Property<Model<P>>>,
-    /// The assumptions that were added.
+    /// The user's assumptions, in addition to the defaults.
     fairness: Vec<Fairness<Model<P>>>,
     settling: Option<Settling<P>>,
 }
@@ -112,7 +111,7 @@ where
     ///
     /// # Panics
     ///
-    /// If another property has the same name. So do the other methods that add a property.
+    /// If another property has the same name. This applies to every method that adds a property.
     #[track_caller]
     pub fn property(mut self, property: Property<Model<P>>) -> Self {
         let is_new = self.properties.iter().all(|p| p.name != property.name);

@@ -1,4 +1,4 @@
-//! The findings of a search from every tuple as verdicts, each violation validated on the system.
+//! Converts the liveness findings of a settling system to verdicts, and validates each violation.
 
 use quorate_checker::quotient::{Quotient, SAME_STEPS};
 use quorate_checker::report::PropertyReport;
@@ -14,7 +14,7 @@ use crate::ids::subsumption::liveness::{Finding, Liveness};
 use crate::ids::tables::Tables;
 use crate::reductions::reduction::KIND;
 
-/// The name of the verdict that is added if it is violated.
+/// The name of a built-in property that is reported only when it is violated.
 const DELIVERIES_END: &str = "after stabilisation, deliveries end";
 
 const ENDLESS: &str = "After stabilisation, deliveries go on forever, so no timer fires again.";
@@ -22,14 +22,14 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// With merging, this reason asks for an exact search.
+/// After a merging search, this reason triggers an exact search.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
 const WHEN_QUIESCENT: &str =
     "Checked before stabilisation, and after it whenever no message is in flight.";
 
-/// What a report says beyond the verdicts.
+/// Additional details for the report.
 #[derive(Default)]
 pub(super) struct Notes {
     settled: Vec<Settled>,
@@ -151,8 +151,7 @@ pub(super) fn add_verdicts<'a>(
     notes
 }
 
-/// Qualifies each invariant of a settling system that holds, unless it was also `evaluated` in
-/// all states after stabilisation.
+/// Adds a caveat to each passing invariant that was not checked in all states after stabilisation.
 pub(super) fn note_coverage(
     subject: &dyn Subject,
     evaluated: &[usize],
@@ -179,7 +178,7 @@ pub(super) fn note_coverage(
     }
 }
 
-/// The most processes that stay down, and all assumptions as clauses.
+/// The maximum number of processes that stay down, and a description of each assumption.
 fn assumptions(tables: &Tables) -> (usize, Vec<String>) {
     let settles = tables.settles.as_ref().expect("the system settles");
     let down_max = settles
@@ -215,7 +214,7 @@ impl Notes {
             .for_each(|it| report.note_settled(it));
         for verdict in &mut report.check.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
-                // A run comes with a heading about a bound.
+                // Replace the first line, which would wrongly attribute the run to a bound.
                 let run = verdict.reason.split_off(verdict.reason.len().min(1));
                 verdict.reason = [vec![why.clone()], run].concat();
             }

@@ -1,4 +1,4 @@
-//! A typed model with its properties, as the engine sees it; and [`explore`], the typed entry point.
+//! Adapts a typed model and its properties to the id engine. [`explore`] is the typed entry point.
 
 use std::ptr::fn_addr_eq;
 
@@ -181,7 +181,7 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// The tables of a system serve only the canonical form that they were made for.
+    /// The tables apply only if the quotient uses the canonical form that they were built for.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

@@ -1,4 +1,4 @@
-//! The result of a search by subsumption as verdicts, each witness replayed on the model.
+//! Converts the result of a subsumption search to verdicts, and replays each witness on the model.
 
 use quorate_checker::subsumption::Number;
 use quorate_checker::{
@@ -12,15 +12,15 @@ use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
 use crate::ids::{Scratch, stepper};
 
-/// The most states of the full search that looks for a shortest counterexample.
+/// The state limit of the full search that looks for a shortest counterexample.
 const SHORTEST_STATES_MAX: usize = 200_000;
 
-/// What a report says about a search by subsumption.
+/// Details of a subsumption search, for the report.
 pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties that merged states violate, if a limit leaves no time to confirm that.
+    /// The properties with a violation in a merged state that the search stopped before confirming.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
@@ -148,8 +148,8 @@ fn confirmed(
     })
 }
 
-/// Leaves an opaque property without a witness to the full search, unless the check has failed
-/// already. So it does with a system that takes no step, whose properties may be vacuous.
+/// Falls back to the full search if an opaque property has no witness, unless the check has already
+/// failed. Also falls back if the system takes no step, because its properties may be vacuous.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -171,8 +171,8 @@ fn refuse_open<M: Model>(
     }
 }
 
-/// Replaces the counterexamples that a bounded full search finds too. Returns the names of the
-/// other violated properties.
+/// Replaces each counterexample with a shortest one, if a bounded full search finds one. Returns
+/// the names of the remaining violated properties.
 fn use_shortest<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -199,7 +199,7 @@ fn use_shortest<'a>(
     shortened
 }
 
-/// The properties before the first liveness property. A system that settles has no others after it.
+/// The properties before the first liveness property. A settling system lists liveness last.
 fn without_liveness<'p, 'a>(
     properties: &'p [Property<IdModel<'a>>],
 ) -> &'p [Property<IdModel<'a>>] {
@@ -207,7 +207,7 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
-/// [`search_in_full`] in place of a search that was declined. What it leaves out is undecided.
+/// Runs [`search_in_full`] after subsumption was declined. Skipped properties are undecided.
 pub(super) fn search_instead<'a>(
     parts @ (_, properties, _): Parts<'_, 'a>,
     settings: &Settings<'_>,
@@ -226,8 +226,7 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Visits every state. The orbits of a system that settles are no basis for liveness, so that gets no
-/// verdict there.
+/// Visits every state. Skips liveness for a quotient of a settling system, where it is unsound.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

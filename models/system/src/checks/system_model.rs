@@ -1,4 +1,4 @@
-//! What a command line does with a system: checks, mutants and the Explorer, all on ids.
+//! Runs command-line checks, mutants and the Explorer on a system, using the id engine.
 
 use std::cell::{Cell, OnceCell};
 use std::fmt::Debug;
@@ -31,12 +31,12 @@ const SHORTENED: &str =
     "This run was shortened by removing steps. --search full finds a shortest one.";
 const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without symmetry.";
 
-/// A system with its properties, of any type.
+/// A type-erased system with its properties.
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// The model that keeps spent messages, with the property that they change nothing. That
-    /// property is the only one, or else the last.
+    /// The model that keeps spent messages, with the property that they have no effect appended. If
+    /// `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
     /// See [`Settings::properties`].
@@ -94,8 +94,8 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// [`run`] with a search on ids. `inspect` learns whether the search for safety was exhausted, while
-/// the tables have nothing else.
+/// [`run`] with a search on ids. `inspect` is called with whether the safety search was exhaustive,
+/// before any later search adds to the tables.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -110,7 +110,7 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // The full search of orbits could not find such a mutant.
+    // The full search skips liveness under symmetry, so it would miss a liveness mutant.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -216,8 +216,7 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// The variant of subsumption that settings ask for. Merging finds no violation, so a mutant gets
-/// the exact search.
+/// The subsumption mode for a request. Mutants use `Exact`, as merging cannot confirm a violation.
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -299,14 +298,14 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // The merged states have passed those checks.
+        // A confirming search may skip the reduction checks, which the merging search passed.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // The time of a search by subsumption includes them.
+        // The time of a subsumption search already includes the reduction checks.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
@@ -327,12 +326,12 @@ impl SystemModel {
         report
     }
 
-    /// Proves invariants by merging. An exact search on tables of its own decides the properties
-    /// that had a witness, or all of them if a reduction failed on the merged states. So it does if an
-    /// invariant failed after stabilisation, because only the search for liveness goes there.
+    /// Proves invariants by merging. A separate exact search then decides the properties that had a
+    /// witness. It rechecks all properties if a reduction failed on the merged states, or if an
+    /// invariant failed after stabilisation, which only the liveness search reaches.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
-        // Only an exact search has a run that shows the growth, or the queue beyond its limit.
+        // Only an exact search can produce a run that shows unbounded growth or a queue overflow.
         if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
             return self.run_instance(request, Some(Mode::Exact));
         }
@@ -375,7 +374,7 @@ impl SystemModel {
             && (self.0)().prefers_merging()
     }
 
-    /// Looks for a mutant that lets a spent message change something. That needs a whole search.
+    /// Checks a mutant in which a spent message has an effect. This needs an exhaustive search.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
         let built = (self.0)();
@@ -418,7 +417,7 @@ impl Runner for SystemModel {
             }
             target => {
                 let mut built = self.showing(target);
-                // The other properties must not keep a mutant from subsumption.
+                // Drop the other properties, because they might rule out subsumption.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
                 run_on_ids(request, mode(request), claimed(&*built.subject()), None)

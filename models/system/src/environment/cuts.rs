@@ -1,11 +1,11 @@
-//! Cuts: the ways in which a network may part.
+//! Enumerates the possible network partitions.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-/// The most processes that a model may have: a partition has 2<sup>n-1</sup>-1 cuts of n processes.
+/// The maximum number of processes, because n processes have 2<sup>n-1</sup>-1 possible partitions.
 pub const PROCESSES_MAX: u16 = 16;
 
-/// Every way to part `processes` processes in two groups, each once: the group without process 0.
+/// Every partition into two groups, each represented by the group without process 0.
 ///
 /// # Panics
 ///
@@ -19,7 +19,7 @@ pub fn cuts(processes: usize) -> impl Iterator<Item = ProcessSet> {
     })
 }
 
-/// Every way to cut `processes` processes in one direction: the group that hears nothing of the others, which hear it.
+/// Every one-way partition, each represented by the group that can send but not receive across it.
 ///
 /// # Panics
 ///

@@ -1,5 +1,4 @@
-//! The two environments that a protocol's processes can be placed in, and in what order the application above
-//! them asks.
+//! The choice of modelling framework, and of the order of the application's requests.
 
 use clap::ValueEnum;
 use quorate::protocol::ProcessSet;
@@ -7,7 +6,7 @@ use serde::Serialize;
 
 use super::{Disk, Environment, Timers};
 
-/// The most permutations of interchangeable processes: those of 7. Each part of a state is kept under each of them.
+/// 7!, the limit on permutations. Each part of a state is stored once per permutation.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.
@@ -31,11 +30,11 @@ pub enum RequestOrder {
 }
 
 impl Framework {
-    /// Why these assumptions cannot be expressed in it, if they cannot.
+    /// Checks that this framework supports the environment.
     ///
     /// # Errors
     ///
-    /// A sentence that says what can be, and what to do.
+    /// Returns a message that suggests supported options.
     pub fn validate(&self, environment: &Environment, _: RequestOrder) -> Result<(), String> {
         match (self, environment.disk) {
             (Self::ActorModel, Disk::Buffered) => Err(
@@ -47,11 +46,11 @@ impl Framework {
         }
     }
 
-    /// Refuses symmetry reduction where it is not right, or where there are too many ways to exchange these sets of processes.
+    /// Rejects symmetry reduction if it is unsound here, or would need too many permutations.
     ///
     /// # Errors
     ///
-    /// A sentence that says what to do.
+    /// Returns a message that suggests a fix.
     pub fn validate_symmetry(
         &self,
         environment: &Environment,

@@ -1,4 +1,4 @@
-//! What the environment may do to processes: every assumption, as a value.
+//! The assumptions of a model about its network, disks, timers and faults.
 
 use clap::{ArgAction, Args, ValueEnum};
 use serde::Serialize;
@@ -149,11 +149,11 @@ impl Environment {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }
 
-    /// Why this environment makes no sense for so many processes, if it does not.
+    /// Checks that the parameters are consistent with each other and with the number of processes.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the offending parameter and suggests a fix.
     pub fn validate(&self, processes: usize) -> Result<(), String> {
         if self.copies_max == 0 {
             return Err("--copies-max 0 would lose every message: use at least 1".into());

@@ -3,8 +3,8 @@
 const SLOTS_MIN: usize = 1 << 8;
 const SLOTS_MAX: usize = 1 << 18;
 
-/// The slots of a direct-mapped cache. They are allocated only after some misses, and replaced by
-/// more while misses continue, so a short use costs little.
+/// The slots of a direct-mapped cache. The array is allocated only after some misses and grows
+/// while misses continue, so a short-lived cache costs little.
 #[derive(Default)]
 pub struct Slots<T> {
     slots: Vec<T>,
@@ -50,7 +50,7 @@ pub fn key(first: u32, second: u32, third: u32) -> Key {
     ]
 }
 
-/// A map that forgets.
+/// A bounded map in which an insertion may evict another entry.
 #[derive(Default)]
 pub struct Cache<V>(Slots<(Key, V)>);
 

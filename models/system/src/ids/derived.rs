@@ -1,4 +1,4 @@
-//! The keys under which a row stores what is derived from its part.
+//! The keys under which a record caches values derived from it.
 
 use super::Id;
 use super::index::ID_BITS;
@@ -7,21 +7,21 @@ use super::row::Row;
 /// The kinds of keys in the row `derived` of a record.
 #[derive(Clone, Copy)]
 pub enum Derived {
-    /// Of an outbox: the outbox after a list of messages is sent.
+    /// The outbox after a list of messages is sent.
     Sent = 1,
-    /// Of an outbox: the outbox without a message.
+    /// The outbox after a message is removed.
     Removed,
-    /// Of an outbox: the outbox after a crash has lost a list of messages.
+    /// The outbox after a crash has lost a list of messages.
     Crashed,
-    /// Of an outbox: the outbox without the messages that do not fit their links.
+    /// The outbox without the messages that exceed the capacity of their links.
     PushedOut,
-    /// Of an outbox: the list of the lists that a crash may lose.
+    /// The lists of messages that a crash may remove from the outbox.
     CrashLosses,
-    /// Of an outbox: the index of its typed form.
+    /// The index of the outbox's typed form.
     Typed,
-    /// Of a view: the view after a request.
+    /// The view after a request.
     Submitted,
-    /// Of a view: the view after outputs.
+    /// The view after outputs.
     Outputs,
     /// The list of a part's forms under all permutations.
     Forms,
@@ -29,9 +29,9 @@ pub enum Derived {
     Numbers,
     /// The part under a renaming of its numbers.
     Renamed,
-    /// Of an outbox: the outbox after the recorded messages of a list are sent.
+    /// The outbox after the recorded messages of a list are sent.
     Recorded,
-    /// Of an outbox: the outbox after a list of messages is sent in a system that has settled.
+    /// The outbox after a list of messages is sent in a system that has settled.
     SentOnce,
 }
 

@@ -51,7 +51,7 @@ fn newer<R>(all: &boxcar::Vec<R>, id: Id) -> &R {
     &all[id as usize]
 }
 
-/// The directory of code that has no thread of its own.
+/// An empty directory, for callers without a per-thread copy. Look-ups fall back to the tables.
 pub static EMPTY: Directory<'static> = Directory::new();
 
 impl<'a> Directory<'a> {

@@ -8,7 +8,7 @@ use hashbrown::HashTable;
 
 use super::Id;
 
-/// Ids are below 2 to the power of this, so that a key of a row has space for a kind.
+/// The width of an id. The remaining bits of a row's key hold the kind of the key.
 pub const ID_BITS: u32 = 28;
 
 /// The ids of values that are stored elsewhere.
@@ -16,7 +16,7 @@ pub const ID_BITS: u32 = 28;
 pub struct Index(Mutex<HashTable<(u64, Id)>>);
 
 impl Index {
-    /// A panic in a user's comparison leaves the table intact.
+    /// Ignores poisoning, because a panic in a user's comparison leaves the table intact.
     fn lock(&self) -> MutexGuard<'_, HashTable<(u64, Id)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -48,7 +48,7 @@ impl Index {
     }
 }
 
-/// Records, each for a distinct slice.
+/// Interned records, keyed by a slice.
 pub struct Records<R> {
     index: Index,
     pub all: boxcar::Vec<R>,

@@ -42,10 +42,10 @@ pub struct Probed {
 }
 
 impl IdSystem<'_> {
-    /// Checks each message that was ever sent and counts as spent. A search has visited every state.
+    /// Checks every spent message that was ever sent. Requires a prior exhaustive search.
     pub fn check_forgetting(&self) -> Inquired {
         if self.tables.symmetry.is_some() {
-            // These messages would have been sent without symmetry.
+            // Intern the permuted messages too, because the unreduced model would send them.
             for message in 0..self.tables.messages.count() as Id {
                 self.message_forms(message);
             }
@@ -62,7 +62,7 @@ impl IdSystem<'_> {
     }
 }
 
-/// A set of parts, or of views, by their numbers.
+/// A bit set of indexes of process states or views.
 #[derive(Clone, Eq, Hash, PartialEq)]
 struct Bits(Box<[u64]>);
 
@@ -91,7 +91,7 @@ impl Bits {
     }
 }
 
-/// Sets, each kept once: most conditions are true of the same parts.
+/// Interned bit sets. Most conditions hold for the same process states, and so share a set.
 #[derive(Default)]
 struct Sets {
     all: Vec<Bits>,
@@ -121,7 +121,7 @@ struct Parts {
     sets: Sets,
 }
 
-/// A message that is checked.
+/// A message, with the sets in which each rule's conditions hold for it.
 struct Checked {
     message: Message,
     rules: Vec<Rule>,
@@ -133,13 +133,13 @@ impl Checked {
     }
 }
 
-/// Where the conditions of a rule are true: numbers of sets.
+/// For each condition of a rule, the index of the set in which the condition holds.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
     receiver: u32,
     view: u32,
-    /// Whether all three are true somewhere.
+    /// Whether all three sets are non-empty.
     applies: bool,
 }
 
@@ -152,9 +152,9 @@ struct Inquiry<'a> {
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
-    /// The answers to messages, each as a pair of numbers: the message's and the answer's.
+    /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Whether an answer to a message, spent by a rule, is spent by these rules, by their bits.
+    /// Caches `is_answered_in_vain` by message, rule, reply and bit mask of the reply's rules.
     answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -216,7 +216,7 @@ impl<'a> Inquiry<'a> {
         self.check_that_answers_end()
     }
 
-    /// The number of a message. A new message is added, with the sets in which it is spent.
+    /// The index of a message. A new message is added, with the sets in which it is spent.
     fn number(&mut self, id: Id) -> usize {
         if let Some(&known) = self.numbers.get(&id) {
             return known;
@@ -229,7 +229,7 @@ impl<'a> Inquiry<'a> {
             rules
         };
         let receivers = past(Party::Receiver, &self.parts[to].all);
-        // A rule that no receiver meets needs no other condition.
+        // If no receiver matches any rule, the other conditions need not be evaluated.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(Party::Sender, &self.parts[from].all),
@@ -284,8 +284,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// A step of a process out of a set of its parts. A request counts only if one of these views
-    /// allows it.
+    /// Finds a step that takes `process` from a state in `set` to a state outside it. A request
+    /// counts only if one of `views` allows it.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -307,7 +307,7 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Delivers messages wherever they count as spent.
+    /// Delivers each new message to every receiver state in which it is spent.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
@@ -354,7 +354,7 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// By which rule a message counts as spent at which of these parts of its receiver.
+    /// The pairs of a rule and a receiver state in `group` for which message `number` is spent.
     fn spent_at(
         &self,
         at: usize,
@@ -370,7 +370,7 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Whether the answer that this part gives to a message, spent by this rule, is spent wherever it goes.
+    /// Whether `answer`, the reply of `part`, is spent in every possible state of its destination.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),
@@ -402,7 +402,7 @@ impl<'a> Inquiry<'a> {
         is_in_vain
     }
 
-    /// Takes away messages that get no answer, as long as there are any.
+    /// Detects a cycle of replies by repeatedly removing the messages that get no reply.
     fn check_that_answers_end(&self) -> Result<(), Violation> {
         let mut left = self.answers.clone();
         loop {

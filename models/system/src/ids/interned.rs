@@ -1,4 +1,4 @@
-//! Values kept once, and what is remembered about them.
+//! Interning and memoisation.
 //!
 //! The states of a system share few distinct parts: processes, outboxes, views. Each is allocated
 //! once and never freed, so its handle is one word that is copied, compared and hashed without
@@ -11,9 +11,9 @@ use std::ops::Deref;
 use foldhash::{fast, quality};
 use once_cell::race::OnceRef;
 
-/// A handle to a value that is kept once, with a memo about it.
+/// A handle to an interned value and its metadata `M`.
 ///
-/// Handles to equal values are equal and hash alike, whoever has made them, and in whichever order.
+/// Equality and hashing depend only on the value, not on where or when it was interned.
 pub struct Interned<T: 'static, M: 'static = ()>(&'static Kept<T, M>);
 
 struct Kept<T, M> {
@@ -23,7 +23,7 @@ struct Kept<T, M> {
 }
 
 impl<T: Hash> Interned<T> {
-    /// Keeps a value, for ever.
+    /// Allocates a value that is never freed.
     pub fn new(value: T) -> Self {
         Self::with_memo(value, ())
     }
@@ -35,7 +35,7 @@ impl<T: Hash, M> Interned<T, M> {
     }
 }
 
-/// The system that has made a part of a state, and the part's id there.
+/// The system that interned a value, and the value's id in that system.
 #[derive(Debug)]
 pub struct Identity {
     pub(crate) system: u64,
@@ -48,7 +48,7 @@ impl<T, M> Interned<T, M> {
         Self(Box::leak(Box::new(Kept { hash, value, memo })))
     }
 
-    /// A number that depends on the value only, and is in practice another for each.
+    /// A 128-bit hash that depends only on the value. Collisions are negligible in practice.
     pub fn content_hash(self) -> u128 {
         self.0.hash
     }
@@ -58,14 +58,14 @@ impl<T, M> Interned<T, M> {
     }
 }
 
-/// The same on every run: two hashes, independent of each other.
+/// Concatenates two independent 64-bit hashes. The seeds are fixed, so every run agrees.
 pub(crate) fn content_hash<T: Hash>(value: &T) -> u128 {
     const SEEDS: [u64; 2] = [0x5155_4f52_4154_4521, 0x494e_5445_524e_4544];
     let [high, low] = SEEDS.map(|seed| quality::FixedState::with_seed(seed).hash_one(value));
     u128::from(high) << 64 | u128::from(low)
 }
 
-/// How many numbers a value consists of, as its `Hash` shows them.
+/// Estimates the size of a value by counting the writes that its `Hash` makes.
 pub(crate) fn size<T: Hash>(value: &T) -> u32 {
     struct Counter(u32);
     impl Hasher for Counter {
@@ -117,11 +117,11 @@ impl<T: Debug, M> Debug for Interned<T, M> {
     }
 }
 
-/// Keeps each of equal values once.
+/// Stores one copy of each distinct value.
 pub struct Interner<T: 'static, M: 'static>(Table<Interned<T, M>, ()>);
 
 impl<T: Eq + Hash, M> Interner<T, M> {
-    /// The handle to this value; if it is new, with this memo.
+    /// Returns the handle to `value`. If the value is new, `memo` computes its metadata.
     pub fn intern(&self, value: T, memo: impl FnOnce(&T) -> M) -> Interned<T, M> {
         let hash = content_hash(&value) as u64;
         if let Some((known, ())) = self.0.find(hash, |known| **known == value) {
@@ -145,18 +145,18 @@ impl<T, M> Default for Interner<T, M> {
     }
 }
 
-/// Without its values, which may be millions.
+/// Omits the values, because there may be millions.
 impl<T, M> Debug for Interner<T, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Interner").finish_non_exhaustive()
     }
 }
 
-/// Remembers what was worked out for a key.
+/// A thread-safe cache that never evicts an entry.
 pub struct Memo<K: 'static, V: 'static>(Table<K, V>);
 
 impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
-    /// The value of a key: remembered, or else computed now.
+    /// Returns the cached value of `key`, and calls `work_out` on a miss.
     #[inline]
     pub fn recall(&self, key: K, work_out: impl FnOnce() -> V) -> V {
         let hash = fast::FixedState::default().hash_one(key);
@@ -174,7 +174,7 @@ impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
 }
 
 impl<K, V> Memo<K, V> {
-    /// All that is remembered, in no particular order.
+    /// All cached pairs, in no particular order.
     pub fn pairs(&self) -> Vec<&'static (K, V)> {
         self.0.pairs()
     }
@@ -186,7 +186,6 @@ impl<K, V> Default for Memo<K, V> {
     }
 }
 
-/// The contents are not shown.
 impl<K, V> Debug for Memo<K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Memo")
@@ -196,8 +195,7 @@ impl<K, V> Debug for Memo<K, V> {
 const ROOTS: usize = 16;
 const BRANCHES: usize = 4;
 
-/// An insert-only hash table that is read without locks: trees whose branches are chosen by the bits of
-/// the hash.
+/// An insert-only hash trie that is read without locks.
 struct Table<K: 'static, V: 'static> {
     roots: [Branch<K, V>; ROOTS],
 }
@@ -223,7 +221,7 @@ impl<K, V> Table<K, V> {
         self.descend(hash, is_it).ok()
     }
 
-    /// Adds a pair, unless another thread has added an equal key meanwhile. Returns the one that counts.
+    /// Adds a pair, unless another thread has added an equal key. Returns the stored pair.
     fn insert(&self, hash: u64, key: K, value: V) -> &'static (K, V)
     where
         K: PartialEq,
@@ -236,7 +234,7 @@ impl<K, V> Table<K, V> {
         loop {
             match self.descend(hash, |known| *known == entry.pair.0) {
                 Ok(pair) => return pair,
-                // If somebody else takes the place, its branches are next.
+                // If another thread fills the slot first, the next iteration descends further.
                 Err(place) => drop(place.set(entry)),
             }
         }
@@ -254,7 +252,7 @@ impl<K, V> Table<K, V> {
         pairs
     }
 
-    /// The pair of this key, or the place where it belongs.
+    /// Finds the pair with this key, or the empty slot in which to insert it.
     fn descend(
         &self,
         hash: u64,

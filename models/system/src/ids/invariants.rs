@@ -21,7 +21,7 @@ pub struct Invariants<'a> {
 }
 
 impl<'a> Invariants<'a> {
-    /// The invariants of single processes and of pairs among the first `count` properties, up to 64.
+    /// Selects up to 64 invariants of processes or pairs from the first `count` properties.
     pub fn new(subject: &'a dyn Subject, count: usize) -> Self {
         let safety = outlines(subject).take_while(|it| !it.kind.is_liveness());
         let (open, scopes): (Vec<_>, Vec<_>) = (safety.take(count).enumerate())

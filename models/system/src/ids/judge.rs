@@ -68,7 +68,7 @@ fn add<T>(groups: &mut Vec<Group<T>>, scope: Scope, index: usize, predicate: T) 
     groups[at].predicates.push(predicate);
 }
 
-/// Drops the properties that are not open. An argument without a witness stays one.
+/// Drops the properties that are not in `open`. The caches stay valid for the others.
 fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
     for group in groups.iter_mut() {
         let mut indexes = group.indexes.iter();
@@ -82,7 +82,7 @@ fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
 pub struct Judge<'a> {
     subject: &'a dyn Subject,
     outlines: Vec<Outline>,
-    /// Whether scopes are used.
+    /// Whether results are cached by scope.
     caches: bool,
     of_states: Vec<Group<Predicate>>,
     of_steps: Vec<Group<usize>>,
@@ -148,8 +148,8 @@ impl<'a> Judge<'a> {
         retain(&mut self.of_steps, open);
     }
 
-    /// Adds the properties of which a new state is a witness. `parent` is no witness of an open
-    /// property, so the arguments that the state shares with it are skipped.
+    /// Adds to `witnessed` the properties that a new state witnesses. Arguments shared with
+    /// `parent` are skipped, because the parent witnesses no open property.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -189,8 +189,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Adds the properties of single messages of which one of these is a witness in a tuple. Each
-    /// message comes with its number on its link, so that one look-up serves 64 messages.
+    /// Evaluates the per-message properties on `messages`, and adds those with a witness to
+    /// `witnessed`. Each message has an index within its link, so one look-up serves 64 messages.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -223,7 +223,7 @@ impl<'a> Judge<'a> {
         (self.of_steps.iter()).any(|group| can_see_stuttering(system, &group.scope.reads))
     }
 
-    /// Visits the properties of which a step is a witness.
+    /// Calls `witness` with the index of each property that the step witnesses.
     #[inline]
     pub fn step(
         &mut self,
@@ -272,7 +272,7 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // The other scopes are about the absence of witnesses, which says nothing here.
+                // Other scopes cache only the absence of a witness, but a plane needs the value.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -291,7 +291,7 @@ impl<'a> Judge<'a> {
     }
 }
 
-/// A number for each action.
+/// A cache key that identifies an action.
 pub fn action_key(action: Action) -> Key {
     match action {
         Action::Deliver(message) => key(0, 0, message.id),

@@ -25,7 +25,7 @@ impl Handle for Message {
     }
 }
 
-/// The canonical order of two messages. `by_value` compares two of one link.
+/// The canonical order of two messages. `by_value` compares messages on the same link.
 fn order<H: Handle>(
     kind: NetworkKind,
     one: H,
@@ -38,7 +38,7 @@ fn order<H: Handle>(
     })
 }
 
-/// Adds one copy of a message. Returns `false` if enough copies are in flight: then it is lost.
+/// Adds one copy of a message. Drops it and returns `false` if `copies_max` copies are in flight.
 pub fn send<H: Handle>(
     in_flight: &mut Vec<H>,
     environment: &Environment,
@@ -76,7 +76,7 @@ pub fn sort<H: Handle>(
     }
 }
 
-/// The copies on each link that has any.
+/// Groups the messages by link.
 pub fn links<H: Handle>(in_flight: &[H]) -> impl Iterator<Item = &[H]> {
     in_flight.chunk_by(|one, other| one.link() == other.link())
 }
@@ -107,8 +107,8 @@ pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
     }
 }
 
-/// The lists of messages that a crash of the sender may lose: on a bag any part; on a FIFO link
-/// the newest, as when a connection breaks; on a set none, because delivery is optional there.
+/// The lists of messages that a crash of the sender may lose. A bag loses any subset. A FIFO link
+/// loses a suffix, as a broken connection does. A set loses none, because delivery is optional.
 pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
     let groups: Vec<&[H]> = match kind {
         NetworkKind::Set => Vec::new(),

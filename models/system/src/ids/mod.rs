@@ -69,10 +69,10 @@ pub enum Action {
     Timeout(ProcessId, Id),
     Submit(ProcessId, Id),
     Flush(ProcessId),
-    /// With the list of the messages that the crash loses.
+    /// The id names the list of messages that the crash loses.
     Crash(ProcessId, Id),
     Recover(ProcessId),
-    /// With a bit for each process on one side.
+    /// The bit mask holds the processes on one side of the partition.
     Partition(u16),
     Heal,
     Stabilise,
@@ -114,9 +114,9 @@ pub enum Input {
 #[derive(Clone, Copy, Debug)]
 pub struct Outcome {
     pub process: Id,
-    /// The list of the messages that it sends.
+    /// The id of the list of sent messages.
     pub sent: Option<Id>,
-    /// The outputs that it releases.
+    /// The id of the released outputs.
     pub outputs: Option<Id>,
 }
 
@@ -127,7 +127,7 @@ pub enum News {
     Outputs(Id),
 }
 
-/// The part that a condition of a rule for spent messages is about.
+/// The subject of one condition in a rule for spent messages.
 #[derive(Clone, Copy, Debug)]
 pub enum Party {
     Sender,
@@ -138,8 +138,8 @@ pub enum Party {
 /// Something that happened in a step, for reports.
 #[derive(Debug)]
 pub enum Note {
-    /// A process in this state took a step. For each message that it sent: whether the network
-    /// accepted it.
+    /// A step of a process: its prior state, its input, and whether the network accepted each
+    /// message that it sent.
     Step(Id, Input, Vec<bool>),
     PushedOut(Id),
     Partitioned(u16),
@@ -147,12 +147,11 @@ pub enum Note {
     Stabilised,
 }
 
-/// The typed protocol and application, as the tables call them on a miss.
+/// Callbacks into the typed protocol and application, which the tables use on a miss.
 pub trait Code {
     /// A process before its first start.
     fn blank(&self, process: ProcessId) -> Id;
 
-    /// Steps a process.
     fn step(&self, process: Id, input: Input) -> Outcome;
 
     /// The view after a request or outputs.
@@ -191,10 +190,10 @@ pub trait Code {
     /// [`crate::Application::progress`] of a process, or the size of a view.
     fn progress(&self, part: Part) -> u32;
 
-    /// For each part, a bit for each rule whose condition on that part and a message holds.
+    /// Sets bit `r` of `rules[i]` if `parts[i]` meets the condition of rule `r` for `message`.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
-    /// The messages that the application adds to those that were sent, for the check of forgetting.
+    /// Renumbered variants of the `sent` messages, which the check of spent messages also covers.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// A hash of the state of a process that is up, without its disk and its pending records.
@@ -223,7 +222,7 @@ pub struct IdSystem<'a> {
     pub directory: &'a Directory<'a>,
 }
 
-/// The memory of one thread that steps an [`IdSystem`].
+/// Per-thread caches, buffers and options for stepping an [`IdSystem`].
 #[derive(Default)]
 pub struct Scratch {
     /// The results of [`Code::past`].
@@ -231,7 +230,7 @@ pub struct Scratch {
     numbers: NumberCache,
     /// A state for trial steps.
     trial: Vec<Id>,
-    /// What happened, if steps are recorded.
+    /// The event log, if steps are recorded.
     pub notes: Option<Vec<Note>>,
     /// Whether states lack messages, so that guards must not read the network.
     hides_network: bool,
@@ -244,7 +243,7 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// A scratch that records what happens.
+    /// Scratch space that records events in `notes`.
     pub fn recording() -> Self {
         Self {
             notes: Some(Vec::new()),

@@ -44,11 +44,11 @@ pub trait Subject: Sync {
     /// Evaluates predicates on a state, and sets a bit for each that is true. There are at most 64.
     fn evaluate(&self, state: Class<'_>, network: Network, predicates: &[Predicate]) -> u64;
 
-    /// Sets a bit for each of these properties of which a step is a witness. There are at most 64.
+    /// Sets a bit for each of `properties` (at most 64) that the step witnesses.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Whether a state is a witness of a property if it has only these processes. The property's
-    /// scope must allow that.
+    /// Whether the state, restricted to `processes`, witnesses a property. The property's scope
+    /// must allow this restriction.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -81,7 +81,7 @@ pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
     (0..).map_while(|index| subject.assumption(index))
 }
 
-/// Which states count as one.
+/// The equivalence by which states are reduced.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Reduction {
     None,
@@ -101,17 +101,17 @@ pub struct Class<'a> {
 /// A state, an action, and the next state.
 pub type ClassStep<'a> = (Class<'a>, Action, Class<'a>);
 
-/// Whether a typed state gets its messages. Typed outboxes are allocated only on demand.
+/// Whether a typed state includes its messages. Typed outboxes are allocated only on demand.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Network {
     Shown,
     Hidden,
 }
 
-/// A question about a state.
+/// A predicate on states.
 #[derive(Clone, Copy)]
 pub enum Predicate {
-    /// Whether it is a witness of the property with this index.
+    /// Whether the state is a witness of the property with this index.
     Witness(usize),
     In(Plane),
 }
@@ -143,7 +143,7 @@ pub enum Kind {
     EveryStep,
     SomeStep,
     Eventually,
-    /// With the number of cases.
+    /// Holds the number of cases.
     LeadsTo(usize),
     InfinitelyOften,
     EventuallyAlways,
@@ -158,11 +158,11 @@ impl Kind {
     }
 }
 
-/// A subject as a model of its states.
+/// The model of a subject, without a quotient.
 #[derive(Clone, Copy)]
 pub struct Unreduced<'a>(pub &'a dyn Subject);
 
-/// A subject as a model of the classes of its states.
+/// The model of a subject, whose states are equivalence classes.
 pub type IdModel<'a> = Quotient<Unreduced<'a>>;
 
 /// A run of states without their classes.
@@ -174,7 +174,7 @@ pub struct IdRun {
 }
 
 impl IdRun {
-    /// The run through these states, by the actions between them.
+    /// Builds a run in which `actions[i]` leads from `states[i]` to `states[i + 1]`.
     pub fn of(mut states: Vec<State>, actions: Vec<Action>) -> Self {
         Self {
             initial: states.remove(0),
@@ -229,7 +229,7 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// The class of an action under the first of so many assumptions that has one for it.
+    /// The first fairness class of an action, among the assumptions `0..assumptions`.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -319,7 +319,7 @@ pub type Parts<'p, 'a> = (
     &'p [Fairness<IdModel<'a>>],
 );
 
-/// A run with the classes of its states.
+/// Lifts a run to the quotient model.
 pub fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
     let class = |state| model.representative(model.model.state(state));
     let steps = run.steps.into_iter();
@@ -330,7 +330,7 @@ pub fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
     }
 }
 
-/// A run for people. Of a cycle of classes it has so many turns in the model itself.
+/// Describes a run. A cycle in the quotient is unrolled `turns` times in the unreduced model.
 pub fn describe_turns<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>, turns: usize) -> RunReport {
     let run = model.unroll(run, turns);
     let steps = run.steps.into_iter();
@@ -398,7 +398,7 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
         let reads = outline.goal.reads.clone();
         Arc::new(move |model, from, action, to| {
             let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
-            // The checker tries this with any action that has no next state.
+            // The checker also passes `from == to` for an action that a full link blocks.
             let is_step = from.ids != to.ids || {
                 let system = subject.system();
                 can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)

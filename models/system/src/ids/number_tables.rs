@@ -7,7 +7,7 @@ use super::derived::Derived;
 use super::index::Records;
 use super::row::Row;
 
-/// A number that canonical forms replace, with its owner or its kind: a ballot, a term.
+/// A ballot or a term that canonical forms replace, paired with its owner or its kind.
 pub type Number = (u64, u16);
 
 /// The distinct sets of numbers and renamings of a system.
@@ -29,7 +29,7 @@ pub struct NumberSet {
 pub struct RenamingRecord {
     /// The numbers that change, sorted.
     pub changes: Box<[(Number, u64)]>,
-    /// The part of the renaming that concerns each set.
+    /// Caches the restriction of this renaming to each set.
     restrictions: Row<1, 16>,
 }
 
@@ -66,7 +66,7 @@ impl NumberTables {
         (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
     }
 
-    /// The part of a renaming that concerns a set, unless it changes nothing there.
+    /// Restricts a renaming to a set. Returns `None` if the restriction is the identity.
     #[inline]
     pub fn restricted(&self, renaming: Id, set: Id) -> Option<Id> {
         let record = self.renamings.get(renaming);

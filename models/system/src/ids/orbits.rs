@@ -18,14 +18,14 @@ use super::row::Row;
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// The indexes of permutations.
+/// The indexes of the permutations that map a state to its representative.
 pub type Smallest = SmallVec<[usize; 6]>;
 
-/// A part under each permutation.
+/// The images of a process, outbox, message or view under every permutation.
 #[derive(Clone, Copy)]
 struct Forms<'a> {
     all: &'a [Id],
-    /// The smallest hash among them.
+    /// The smallest hash among the images.
     signature: u128,
 }
 
@@ -145,7 +145,7 @@ impl<'a> IdSystem<'a> {
         });
     }
 
-    /// The process ids outside the parts of a state: the partition, and the last to campaign.
+    /// Permutes the counters that contain process ids: the partition and the last campaigner.
     fn permuted_counters(&self, state: &[Id], to: &Permutation) -> (u16, Option<ProcessId>) {
         let counters = Counters::read(state);
         let mut cut = counters.cut;
@@ -159,7 +159,7 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// The forms of the part with this row. Its list has the smallest form last, once more.
+    /// The images of a part, cached in its `row`. The cached list repeats the smallest at its end.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

@@ -13,9 +13,9 @@ use crate::environment::cuts::PROCESSES_MAX;
 pub struct Symmetry {
     /// Sets of processes that are interchangeable among themselves.
     pub interchangeable: Vec<ProcessSet>,
-    /// Every permutation of them, with its inverse. The first is the identity.
+    /// Every permutation within those sets, with its inverse. The first is the identity.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// The list of the permutations that sort processes of these ranks.
+    /// Maps ranks to the list of permutations that sort the processes by rank.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states in the orbits that were counted.
     pub states: AtomicUsize,
@@ -63,7 +63,7 @@ impl Symmetry {
         }
     }
 
-    /// The indexes of all permutations but the identity, from one that a content hash chooses.
+    /// The indexes of all permutations except the identity. `content_hash` selects the first.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

@@ -1,4 +1,4 @@
-//! Canonical forms that replace ballots or terms, by tables.
+//! Table-driven canonical forms that renumber ballots or terms.
 //!
 //! Each part has a set of numbers. The union of these sets chooses a renaming, and the renaming
 //! maps each part to another. All three steps are looked up.
@@ -27,21 +27,21 @@ pub trait NumberCode {
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
-/// A state of a class.
+/// Selects a member of an equivalence class.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
-    /// One with higher numbers, whose steps are compared with those of the canonical form.
+    /// A member with higher numbers, whose steps are compared with those of the canonical form.
     Raised,
 }
 
-/// One thread's shortcuts through the tables of numbers.
+/// A per-thread cache in front of the shared renumbering tables.
 #[derive(Default)]
 pub struct NumberCache {
     /// The hash of the set of numbers in each part, or 0 if it is not known yet.
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
-    /// The canonical renaming, by the sum of those hashes.
+    /// The canonical renaming, keyed by the sum of the hashes of a state's number sets.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }
@@ -64,7 +64,7 @@ pub struct Renumberer<'a> {
 }
 
 impl Renumberer<'_> {
-    /// Replaces the numbers of a state to get another form of it.
+    /// Renumbers `state` in place into the given form.
     pub fn to_form(self, form: Form, state: &mut [Id]) {
         self.rename(state, self.renaming(form, state));
     }
@@ -100,7 +100,7 @@ impl Renumberer<'_> {
         content_hash(&self.system.tables.numbers.sets.get(set).numbers)
     }
 
-    /// The renaming that gives a form of a state.
+    /// The renaming that converts `state` to `form`.
     fn renaming(self, form: Form, state: &[Id]) -> Id {
         let tables = &self.system.tables.numbers;
         let (set, counters) = (tables.sets.get(self.numbers(state)), Counters::read(state));
@@ -110,7 +110,7 @@ impl Renumberer<'_> {
         })
     }
 
-    /// Replaces the numbers of a state by the renaming that `choose` makes of them.
+    /// Renumbers `state` in place. `choose` maps the state's numbers to a renaming.
     pub fn by(self, choose: &dyn Fn(&[Number]) -> Renaming, state: &mut [Id]) {
         let tables = &self.system.tables.numbers;
         let renaming = choose(&tables.sets.get(self.numbers(state)).numbers);

@@ -8,7 +8,7 @@ const VACANT: u32 = 0;
 const BUSY: u32 = u32::MAX;
 /// How many slots of a level a key may occupy. If all are taken, it goes to the next level.
 const WINDOW: usize = 4;
-/// Each level has so many times the slots of the level before it.
+/// The ratio between the sizes of consecutive levels.
 const GROWTH: usize = 4;
 
 /// An insert-only map from keys other than 0 and `u32::MAX` to `WORDS` numbers. Its first level

@@ -8,8 +8,8 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Weak};
 
-/// The arguments of a predicate in a state. The predicate has a witness in a state if it has one
-/// among these arguments, so the search evaluates it only if an argument is new.
+/// The parts of a state that a predicate reads, called its arguments. A state is a witness if one
+/// of its arguments is, so the search evaluates the predicate only when an argument is new.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
     /// The whole state: there is no cache.
@@ -26,9 +26,9 @@ pub enum Reads {
     EachMessage,
     /// The view and the recorded messages, together.
     Recorded,
-    /// Of a step: the process that changes, before and after.
+    /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Of a step: whether the process has broken a promise on its input.
+    /// Whether a process breaks a promise in a step.
     Promise,
     /// The property that a renumbering preserves steps, under the fairness assumptions with these
     /// addresses. The search compares the steps on ids first.
@@ -36,17 +36,17 @@ pub enum Reads {
 }
 
 impl Reads {
-    /// Whether each argument consists of processes alone, so that the others can be left out.
+    /// Whether the predicate reads only single processes or pairs, so the rest can be omitted.
     pub fn is_of_processes(&self) -> bool {
         matches!(self, Self::EachProcess | Self::EachPair)
     }
 }
 
-/// What a predicate reads, and of which form of a state.
+/// The parts and the form of a state that a predicate reads.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scope {
     pub reads: Reads,
-    /// Whether it reads the canonical form, and not the state that the search found.
+    /// Whether the predicate reads the canonical form instead of the state that the search found.
     pub of_canonical: bool,
 }
 
@@ -66,7 +66,7 @@ impl Scope {
 pub enum Reply {
     #[default]
     Opaque,
-    /// It has no scope, but calls a predicate that has one.
+    /// The predicate has no scope, but calls a predicate that has one.
     Wrapper,
     Scoped(Scope),
 }
@@ -92,7 +92,7 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// Whether a call of the predicate with this address only asks for its scope. If so, it replies.
+/// Whether the current call only queries the scope of `predicate`. If so, stores the reply.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;

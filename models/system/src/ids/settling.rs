@@ -3,13 +3,12 @@
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
 //! 2. Some tolerated set of processes may then crash, even if no crash is left.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
-//! 4. From then on, each message to a running process arrives once, in any order. Timers are accurate
-//!    ([`super::time`]), and no guard bounds them. A retried request waits for quiescence, as a timer
-//!    does, and so does a request of [new work](crate::NewWork). There are no other requests, and no
-//!    faults.
+//! 4. From then on, each message to a running process arrives once, in any order. Timers are
+//!    accurate ([`super::time`]), and no guard bounds them. Like timers, retried requests and [new
+//!    work](crate::NewWork) wait for quiescence. There are no other requests, and no faults.
 //!
-//! A message that would arrive between stabilisation and the next timeout can as well arrive just
-//! before stabilisation, so the loss in step 3 leaves out no run's tail.
+//! Step 3 omits no behaviour, because a message that would arrive between stabilisation and the
+//! next timeout could equally arrive just before stabilisation.
 
 use std::sync::atomic::Ordering;
 
@@ -21,8 +20,8 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// Whether a state of a system that settles is past step 1. Of the safety properties, only
-    /// [`Invariants`](super::invariants::Invariants) are evaluated there.
+    /// Whether a settling system is past step 1 (see the module comment). Beyond that step, the
+    /// only safety properties evaluated are [`Invariants`](super::invariants::Invariants).
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -31,7 +30,7 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs a search that stays in step 1, because it cannot decide liveness.
+    /// Runs `search` with stabilisation disabled. This is for searches that cannot decide liveness.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -45,7 +44,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// Whether a state is in step 4.
+    /// Whether the system settles and has stabilised in this state.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -64,7 +63,7 @@ impl IdSystem<'_> {
         self.view(state[VIEW]).stage
     }
 
-    /// Whether an action in step 4 is a request of new work.
+    /// Whether an action after stabilisation submits new work, as opposed to a retry.
     #[inline]
     pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
         let Action::Submit(to, request) = action else {
@@ -94,7 +93,7 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.code.new_requests(state, &mut new);
-            // A client that has begun is faster than the timers.
+            // Once new work has begun, its next request takes priority over timeouts.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();
@@ -130,7 +129,7 @@ impl IdSystem<'_> {
         Action::Crash(id, self.tables.intern_list(&[]))
     }
 
-    /// Step 3.
+    /// Drops all messages in flight, at stabilisation.
     pub(super) fn lose_all(&self, state: &mut [Id], scratch: &mut Scratch) {
         for outbox in parts_mut(state).1 {
             for message in &self.outbox(*outbox).in_flight {
@@ -140,7 +139,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Takes an action in step 4.
+    /// Applies an action after stabilisation.
     #[inline]
     pub(super) fn apply_settled(&self, state: &mut [Id], action: Action, scratch: &mut Scratch) {
         if let Action::Deliver(message) = action {

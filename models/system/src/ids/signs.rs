@@ -1,4 +1,4 @@
-//! The signs of features and faults in the steps of a system.
+//! Detects the steps that exercise a feature or a fault.
 
 use std::cell::LazyCell;
 use std::collections::HashMap;
@@ -33,7 +33,7 @@ pub fn are_shown_together(
     );
     let found = occur_together(&model, signs.len(), states_max, &mut |from, action, to| {
         let (from, to) = (&from.ids, &to.ids);
-        // No fault follows stabilisation, so the search would be lost in runs without one.
+        // Stabilise only when the fault budget is used up, or fault-free runs swamp the search.
         let used = Counters::read(from);
         if *action == Action::Stabilise && (used.crashes, used.drops, used.partitions) != budget {
             return None;

@@ -12,9 +12,9 @@ use super::{Id, IdSystem, Message, Party, Scratch};
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
-    /// Those from and to a process that changed.
+    /// The messages from and to a process whose state changed.
     Process(ProcessId),
-    /// Those from a process that only sent.
+    /// The messages from a process that sent without changing its state.
     Outbox(ProcessId),
 }
 
@@ -48,7 +48,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// An outbox without its spent and lost messages: all of them, or those to one receiver.
+    /// Removes spent and lost messages from an outbox. `receiver` limits this to one link.
     #[inline(always)]
     fn sweep(
         &self,

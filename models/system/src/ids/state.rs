@@ -16,7 +16,7 @@ const PARTS: usize = 3;
 /// An owned state.
 pub type State = SmallVec<[Id; 16]>;
 
-/// The number of words in a state of so many processes.
+/// The number of words in a state with the given number of processes.
 pub fn width(processes: usize) -> usize {
     PARTS + 2 * processes
 }
@@ -41,7 +41,7 @@ pub fn without_parts(view: Id, counters: Counters) -> State {
     state
 }
 
-/// The fields of [`crate::SystemState`] that are no parts.
+/// The fields of [`crate::SystemState`] other than the processes, the network and the view.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq)]
 pub struct Counters {
     pub crashes: u8,
@@ -121,8 +121,8 @@ pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> 
     (processes.chain(outboxes)).chain([tables.view(state[VIEW]).hash])
 }
 
-/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does. A state therefore
-/// has one fingerprint, with types or without.
+/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does, so the typed form
+/// and the id form of a state have the same fingerprint.
 #[inline]
 pub fn hash_parts<H: Hasher>(
     hasher: &mut H,

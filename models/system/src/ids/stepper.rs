@@ -17,8 +17,8 @@ use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// Visits every state of a model. `properties` are the first of its subject's properties, and
-/// `fairness` the first of its assumptions.
+/// Visits every state of a model. `properties` and `fairness` must be prefixes of the subject's
+/// properties and fairness assumptions.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -60,14 +60,13 @@ struct IdStepper<'a> {
     steps: Steps<'a>,
     state_width: usize,
     is_reduced: bool,
-    /// Whether the states before stabilisation need only be reached.
+    /// Whether the liveness graph omits the steps from states before stabilisation.
     skips_unstable_steps: bool,
     candidates: Vec<Id>,
     /// How many words of `candidates` are in use.
     used: usize,
 }
 
-/// Generates steps.
 struct Steps<'a> {
     model: Unreduced<'a>,
     /// The number of fairness assumptions.
@@ -221,7 +220,7 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// Whether a class is sure to pass `Quotient::same_steps`. If not, that property decides.
+    /// A fast path for `Quotient::same_steps`. On `false`, the caller must evaluate that property.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;

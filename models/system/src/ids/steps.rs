@@ -129,8 +129,8 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Takes an enabled action, and writes the next state. Returns `false` if the action is no
-    /// step: it changes nothing, or a full link holds it up.
+    /// Applies an enabled action, and writes the next state. Returns `false` if the action changes
+    /// nothing, or if a full link blocks it.
     #[inline]
     pub fn step(
         &self,
@@ -154,14 +154,14 @@ impl IdSystem<'_> {
         !self.apply(state, action, &mut next, &mut Scratch::default())
     }
 
-    /// As [`IdSystem::after`], with what happened on the way.
+    /// Like [`IdSystem::after`], but also returns the events of the step.
     pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<Note>)> {
         let mut scratch = Scratch::recording();
         let next = self.after(state, action, &mut scratch)?;
         Some((next, scratch.notes.unwrap_or_default()))
     }
 
-    /// Whether a full link holds up an action.
+    /// Whether a full link blocks some enabled action.
     pub fn is_held_up(&self, state: &[Id]) -> bool {
         let (mut scratch, mut next) = (Scratch::default(), State::from_slice(state));
         self.enabled(state).into_iter().any(|action| {
@@ -169,8 +169,8 @@ impl IdSystem<'_> {
         })
     }
 
-    /// The first state, in breadth-first order, that `is_wanted` accepts, without requests and
-    /// partitions. `None` if there is none among the nearest thousand.
+    /// Searches breadth-first for a state that `is_wanted` accepts, skipping requests and
+    /// partitions. Gives up after 1,000 states.
     pub fn when(&self, start: State, is_wanted: &dyn Fn(&[Id]) -> bool) -> Option<State> {
         let (mut scratch, mut reached) = (Scratch::default(), vec![start]);
         for index in 0..1000 {
@@ -188,7 +188,7 @@ impl IdSystem<'_> {
         None
     }
 
-    /// Takes an action, however full the links get. Returns whether it changes the state.
+    /// Applies an action, even if a link overflows. Returns whether the state changes.
     fn apply(&self, state: &[Id], action: Action, next: &mut [Id], scratch: &mut Scratch) -> bool {
         if self.has_settled(state) {
             next.copy_from_slice(state);
@@ -249,7 +249,7 @@ impl IdSystem<'_> {
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// The effect of an action outside the processes. Returns the input that it gives to one.
+    /// Applies an action to the network, view and counters. Returns the process input, if any.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -304,7 +304,7 @@ impl IdSystem<'_> {
         action.input()
     }
 
-    /// Steps a process. Its messages reach its outbox, and its outputs the view.
+    /// Steps a process, adds its messages to its outbox, and applies its outputs to the view.
     #[inline(always)]
     fn step_process(&self, state: &mut [Id], id: ProcessId, input: Input, scratch: &mut Scratch) {
         let (processes, outboxes) = parts_mut(state);
@@ -330,7 +330,7 @@ impl IdSystem<'_> {
         Note::Step(process, input, accepted.unwrap_or_default())
     }
 
-    /// Whether a link has too many messages, and that holds up the step that led here.
+    /// Whether a link is over capacity in an environment where full links block the sender.
     #[inline]
     fn overflows(&self, state: &[Id]) -> bool {
         let mut outboxes = parts(state).1.iter();
@@ -346,7 +346,8 @@ impl IdSystem<'_> {
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Only sending fills a link, but a message that becomes spent moves to the other capacity.
+        // Only the actor's links can overflow, unless spent messages are kept: those have a
+        // separate capacity, and a message on any link may have become spent.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

@@ -1,4 +1,4 @@
-//! The record of each id, and the rows that say what becomes of it.
+//! The record of each id, with its cached transitions.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -19,12 +19,12 @@ use crate::environment::{Environment, NetworkKind};
 /// Stands for `None` in a row.
 const NONE: Id = Id::MAX;
 
-/// All that a system knows without its types. It is freed with the system.
+/// The type-erased data of a system. The tables are freed with the system.
 pub struct Tables {
     pub environment: Environment,
     pub process_count: usize,
     pub forgetting: Forgetting,
-    /// If not, a process may restart any number of times.
+    /// Whether crashes count against the budget. If not, a process may restart any number of times.
     pub counts_crashes: bool,
     /// [`crate::System::liveness_begins_at_stabilisation`].
     pub triggers_are_stable: bool,
@@ -45,7 +45,7 @@ pub struct Tables {
 
 /// How a system [settles](super::settling).
 pub struct Settles {
-    /// The sets of processes that may stay down. Each subset of one is listed too.
+    /// The sets of processes that may stay down. The list is closed under subsets.
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
@@ -76,7 +76,7 @@ pub struct ProcessRecord {
     pub hash: u128,
     pub id: ProcessId,
     pub is_up: bool,
-    /// Whether it is up and needs no flush before its next input.
+    /// Whether the process is up and needs no flush before its next input.
     pub takes_input: bool,
     pub has_pending: bool,
     /// Whether a recovery would find what the process believes to be durable.
@@ -418,7 +418,7 @@ impl IdSystem<'_> {
         let mut in_flight: Vec<Message> = new.collect();
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
         let kind = match tables.settles {
-            // After stabilisation, copies count.
+            // Keep duplicates, because each copy is delivered after stabilisation.
             Some(_) => NetworkKind::Bag,
             None => tables.environment.network,
         };

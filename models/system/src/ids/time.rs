@@ -53,9 +53,9 @@ use crate::environment::{Campaigns, Timers};
 /// A timer that is set.
 #[derive(Clone, Copy)]
 struct SetTimer {
-    /// The state of its process.
+    /// The state of the timer's owner.
     process: Id,
-    /// Its index among the timers of that state.
+    /// The timer's index among the timers of that state.
     index: u16,
     owner: ProcessId,
     timer: Timer,
@@ -113,7 +113,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether a guard is asked about some timer in a state.
+    /// Whether the application may withhold some armed timer in this state.
     pub(super) fn has_withheld_timers(&self, state: &[Id]) -> bool {
         let mut is_asked = false;
         self.armed(state, |set| is_asked |= set.timer.may_be_withheld);
@@ -173,7 +173,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether none of these actions is a flush, or a delivery that is a step.
+    /// Whether `actions` contains neither a flush nor a delivery that changes the state.
     fn is_quiescent(&self, state: &[Id], actions: &[Action], scratch: &mut Scratch) -> bool {
         if matches!(actions.last(), Some(Action::Flush(_))) {
             return false;

@@ -61,7 +61,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// The state of a tuple with these other messages in flight.
+    /// Builds a full state from a tuple and its unrecorded messages.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {
@@ -75,7 +75,7 @@ impl<'a> IdSystem<'a> {
         state
     }
 
-    /// Each message in flight, with the state that has no other message.
+    /// Pairs each message in flight with a copy of `state` in which only that message is in flight.
     pub fn with_single_messages(&self, state: &[Id]) -> Vec<(Message, State)> {
         let mut empty = State::from_slice(state);
         parts_mut(&mut empty).1.fill(self.tables.intern_outbox(&[]));

@@ -12,31 +12,31 @@ use crate::environment::Environment;
 use crate::ids::interned::{Interned, size};
 use crate::processes::{Action, Envelope, Event, Knowledge, Process};
 
-/// The application above the processes: what it may ask, and what it remembers of what it was told.
+/// The client of a protocol, which submits requests and records outputs.
 ///
-/// Its view is the history over which claims are stated. Processes' crashes do not erase it.
+/// Properties are stated over the application's view, a history that survives process crashes.
 pub trait Application<P: Protocol> {
-    /// The application's requests, and the outputs that it has received. It is best canonical: if a repeated output changes
-    /// nothing, there are fewer states.
+    /// The history of requests and outputs. Prefer a canonical form: if a repeated output leaves
+    /// the view unchanged, there are fewer states.
     type View: Clone + Debug + Eq + Hash;
 
     /// The view at the beginning.
     fn initial(&self) -> Self::View;
 
-    /// The views that a run may begin with: that one, unless the model has several applications to choose from.
+    /// The views that a run may begin with. The default is `initial` alone.
     fn initials(&self) -> Vec<Self::View> {
         vec![self.initial()]
     }
 
-    /// The contents of a process's disk at the beginning: none, unless the model is about what follows from others.
+    /// The initial contents of a process's disk. The default is an empty disk.
     fn disk(&self, _process: ProcessId) -> P::Durable {
         P::Durable::default()
     }
 
-    /// Adds the requests that may be made now, each with the process that receives it, in a fixed order.
+    /// Adds the enabled requests, each with its receiver, in a deterministic order.
     fn requests(&self, view: &Self::View, requests: &mut Vec<(ProcessId, P::Request)>);
 
-    /// The view after a request has been submitted, or nothing if it stays as it is.
+    /// The view after a request is submitted, or `None` if the view is unchanged.
     fn submitted(
         &self,
         view: &Self::View,
@@ -44,17 +44,17 @@ pub trait Application<P: Protocol> {
         request: &P::Request,
     ) -> Option<Self::View>;
 
-    /// The view after a process has released an output, or nothing if it stays as it is.
+    /// The view after a process releases an output, or `None` if the view is unchanged.
     fn told(&self, view: &Self::View, process: ProcessId, output: &P::Output)
     -> Option<Self::View>;
 
-    /// The facts of a process that is up, as the Explorer shows them: those that the paper has names for.
+    /// The facts that the Explorer shows for a running process, usually the paper's variables.
     fn facts(&self, _protocol: &P, _process: &Process<P>, knows: &P::State) -> Vec<Fact> {
         vec![Fact::new("", Value::of(knows))]
     }
 
-    /// A value that people should see in place of a message, a record, a request, an output, a
-    /// process's state or disk, or the view. `None` shows the original. [`Self::facts`] does not use it.
+    /// The value to display for a message, record, request, output, process state, disk or view.
+    /// `None` displays the original. [`Self::facts`] does not use this function.
     fn shown(_value: &dyn Any) -> Option<Box<dyn Debug>> {
         None
     }
@@ -76,7 +76,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether a step between these states of a process exercises a feature. This is asked about
+    /// Whether a step between these states of a process exercises a feature. This is called for
     /// each [declared](quorate_checker::entry::Family::FEATURES) feature that names no predicate.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
         false
@@ -92,29 +92,29 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether messages are forgotten: those that are [lost](Application::is_lost), and those that are
-    /// [spent](crate::System::is_spent).
+    /// Whether [lost](Application::is_lost) and [spent](crate::System::is_spent) messages are
+    /// removed from states.
     fn forgets(&self) -> bool {
         false
     }
 
-    /// Whether the network always loses such a message: a bound of the model, where it is about what happens without.
+    /// Whether the network always loses this message. Use it to model runs without such messages.
     fn is_lost(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }
 
-    /// By how many rules messages are spent, at most 64. A message is spent if for one of them, by its number from 0, all three
-    /// conditions are true: [on its sender](Application::is_past_for_sender), [on its
-    /// receiver](Application::is_past_for_receiver) and [on the view](Application::is_past_for_view).
+    /// The number of rules for spent messages, at most 64. Rules are numbered from 0. A message is
+    /// spent if a rule's conditions hold [on its sender](Application::is_past_for_sender),
+    /// [on its receiver](Application::is_past_for_receiver) and
+    /// [on the view](Application::is_past_for_view).
     ///
-    /// A spent message can change nothing any more, whatever happens: neither its receiver nor anybody who would be
-    /// answered, now or after a crash. That is [checked](crate::System::check_forgetting) at the end of a search.
+    /// Neither a spent message nor the replies to it may ever change a process, even after a crash.
+    /// This is [checked](crate::System::check_forgetting) at the end of a search.
     fn spent_rules(&self) -> usize {
         0
     }
 
-    /// The condition of a rule on a message's sender: true for good, once it is true of a process and a message that was
-    /// sent.
+    /// A rule's condition on the sender. Once it is true for a sent message, it must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -124,8 +124,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// The condition of a rule on a message's receiver: true for good, once it is true of a process and a message that was
-    /// sent.
+    /// A rule's condition on the receiver. Once it is true for a sent message, it must stay true.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -138,8 +137,8 @@ pub trait Application<P: Protocol> {
     /// Whether any rule has a condition on the view.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// The condition of a rule on the view, true for good once it is true: where processes forget what they were asked, the
-    /// view tells whether they will be asked again.
+    /// A rule's condition on the view. Once it is true, it must stay true. It is useful if
+    /// processes forget requests, because the view determines whether a request can be repeated.
     fn is_past_for_view(
         &self,
         _rule: usize,
@@ -149,8 +148,8 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Messages that are asked about as if they had been sent, besides those that were: where states are taken for one that
-    /// differ in numbers only, the messages that were sent, with other numbers.
+    /// Additional messages for the check of spent messages. A model that renumbers ballots or terms
+    /// should return the sent messages with their other possible numbers.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -165,7 +164,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// The fact about a run that a message gives away, as a hash. Merging unites two states only if
+    /// A hash of the fact that a message reveals about its run. Two states are merged only if
     /// their messages have the same set of keys. Any choice is sound. Too few keys cause spurious
     /// violations, and too many cost states.
     fn merge_key(&self, _envelope: &Envelope<P::Message>) -> Option<u64> {
@@ -179,20 +178,19 @@ pub trait Application<P: Protocol> {
         size(process.durable)
     }
 
-    /// Whether a timer that is set may fire: a bound of the model, where what processes number would grow without
-    /// end.
+    /// Whether a set timer may fire. Use it to bound ballots or terms that would grow forever.
     fn permits(&self, _process: ProcessId, _knows: &P::State, _timer: &P::Timer) -> bool {
         true
     }
 
-    /// Whether [`Application::withholds`] can be true of a timer at a process in this state. If not,
-    /// the search does not call it, which saves building a typed state.
+    /// Whether [`Application::withholds`] can be true for this timer and process state. If not, the
+    /// search skips that call, which saves building a typed state.
     fn may_withhold(&self, _process: ProcessId, _knows: &P::State, _timer: &P::Timer) -> bool {
         true
     }
 
-    /// Whether a timer that is set, and may fire by [`Application::permits`], may not fire in this state: a bound of the
-    /// model on what processes do together.
+    /// Whether to disable, in this state, a timer that [`Application::permits`] allows. Use it for
+    /// bounds that depend on several processes.
     fn withholds(
         &self,
         _environment: &Environment,

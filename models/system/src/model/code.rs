@@ -211,7 +211,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     }
 }
 
-/// These are generic over the protocol alone, so all applications of a protocol share them.
+/// These methods are generic only over the protocol, so all its applications share their code.
 impl<P: Protocol + 'static> Stores<P> {
     fn step(
         &self,
@@ -229,7 +229,7 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// The list of the messages among a process's events, and its outputs.
+    /// Interns the messages and the outputs among a process's events, and returns the two ids.
     fn releases(
         &self,
         tables: &Tables,

@@ -1,8 +1,9 @@
 //! Sequence diagrams: the events of a run, before they are [drawn](quorate_checker::sequence).
 //!
-//! Time goes down. Everything that one process does at one moment is a *beat*, and beats follow each other, also within a step: a
-//! message arrives in a later beat than the one in which it was sent. An arrow leaves where the network got the message, which for
-//! effects that were held back is the flush that released them, and ends where it arrived or was lost.
+//! Time runs downwards in *beats*. A beat holds everything that one process does at one moment. A
+//! step may have several beats, and a message always arrives in a later beat than it was sent in.
+//! An arrow starts where the message entered the network (for a held-back message, at the flush
+//! that released it). The arrow ends where the message arrived or was lost.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -21,7 +22,7 @@ use crate::ids::{self, Id, IdSystem, Note, Scratch};
 use crate::processes::text::{ActionText, EventText, Narrator, Notation, PendingText, Text, sides};
 use crate::processes::{Action, Envelope, Event};
 
-/// The width of a diagram for which none is asked, in pixels.
+/// The default width of a diagram, in pixels.
 const WIDTH: u16 = 900;
 
 /// The events of a run.
@@ -31,9 +32,9 @@ pub struct Recording<P: Protocol + 'static> {
     pub start: Vec<Event<P>>,
     /// The steps.
     pub steps: Vec<RecordedStep<P>>,
-    /// The effects that wait for a disk at the end, in words, each with its process.
+    /// Descriptions of the effects that still await a flush at the end, each with its process.
     pub held_back: Vec<(ProcessId, String)>,
-    /// Of a run that goes on for ever: how many steps come before its cycle.
+    /// The number of steps before the cycle, if the run is infinite.
     pub cycle: Option<usize>,
 }
 
@@ -50,7 +51,7 @@ pub struct RecordedStep<P: Protocol + 'static> {
     pub lost: Vec<Envelope<P::Message>>,
 }
 
-/// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
+/// Draws a run as an SVG sequence diagram that is about `width` pixels wide.
 pub fn sequence_diagram<P: Protocol + 'static>(
     names: Vec<String>,
     environment: &Environment,
@@ -105,7 +106,7 @@ struct StepText {
     lost: Vec<Envelope<Text>>,
 }
 
-/// The values of a system in words.
+/// Formats the values behind a system's ids.
 trait Wording {
     fn action(&self, action: ids::Action) -> ActionText;
     fn message(&self, message: Id) -> Envelope<Text>;
@@ -240,7 +241,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.draw(&IdRun::of(states, actions), false, WIDTH, Colours::Dark)
     }
 
-    /// The sequence diagram of a run, as SVG, about as wide as given, in pixels.
+    /// Draws a run as an SVG sequence diagram that is about `width` pixels wide.
     pub fn diagram(&self, run: &Run<Self>, width: u16, colours: Colours) -> String {
         self.draw(&self.ids_of_run(run, |state| state), false, width, colours)
     }
@@ -253,17 +254,17 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// A message sent, and what became of it so far.
+/// A sent message, and its outcome if known.
 struct Sending {
     envelope: Envelope<Text>,
     beat: usize,
     end: Option<End>,
 }
 
-/// A path, told step by step.
+/// Builds a sequence diagram step by step.
 struct Story<'a> {
     environment: &'a Environment,
-    /// The processes, as texts call them.
+    /// The short process names that labels use.
     short: Vec<String>,
     beats: Vec<Beat>,
     sendings: Vec<Sending>,
@@ -281,7 +282,6 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Begins a step.
     fn begin(&mut self, step: usize) {
         self.beats.push(Beat {
             step,
@@ -290,12 +290,12 @@ impl<'a> Story<'a> {
         });
     }
 
-    /// The number of the beat that is being told.
+    /// The index of the current beat.
     fn now(&self) -> usize {
         self.beats.len() - 1
     }
 
-    /// The number of the beat for what this process does now: the same as long as no other one acts.
+    /// The index of the beat in which `id` acts. Starts a new beat if the current one is taken.
     fn beat_of(&mut self, id: ProcessId) -> usize {
         let beat = self.beats.last_mut().expect("a step has begun");
         if beat.turning_point.is_some() || beat.lane.is_some_and(|lane| lane != id.index()) {
@@ -358,7 +358,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Tells what a step, or the start, has brought about.
+    /// Adds the events of a step, or of start-up, to the diagram.
     fn happened(&mut self, events: Vec<EventText>) {
         let is_flush = self.beats[self.now()].mark == Some(Mark::Flush);
         let mut durable = Vec::new();
@@ -374,13 +374,13 @@ impl<'a> Story<'a> {
                         self.line(id, LineKind::Written, record.to_string());
                     }
                 }
-                // A flush has it in its heading.
+                // The heading of a flush already lists the record.
                 EventText::Durable(..) if is_flush => {}
                 EventText::Durable(id, record) => {
                     self.line(id, LineKind::Durable, record.to_string())
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
-                // A set holds one copy of all equal messages: sending it again is what to show.
+                // A set network ignores a duplicate, but the diagram should still show the resend.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {
@@ -396,7 +396,7 @@ impl<'a> Story<'a> {
                     self.line(envelope.from, LineKind::Lost, text);
                 }
                 EventText::PushedOut(envelope) => {
-                    // Without a limit on links, stabilisation has lost it.
+                    // If links are unbounded, the message was lost at stabilisation.
                     let why = if self.environment.link_max > 0 {
                         " (link full)"
                     } else {
@@ -405,7 +405,7 @@ impl<'a> Story<'a> {
                     self.lose(envelope.from, &envelope, why);
                 }
                 EventText::Told(id, output) => self.line(id, LineKind::Told, output),
-                // A line across all lanes tells it.
+                // These events are already drawn as a line across all lanes.
                 EventText::Partitioned(_) | EventText::Healed | EventText::Stabilised => {}
             }
         }
@@ -436,24 +436,23 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Delivered(self.now()));
     }
 
-    /// A process, as texts call it.
     fn name(&self, id: ProcessId) -> &str {
         &self.short[id.index()]
     }
 
-    /// A message and where it goes.
+    /// A label with the message and its receiver.
     fn on_the_way(&self, envelope: &Envelope<Text>) -> String {
         format!("{} ⇢ {}", envelope.message, self.name(envelope.to))
     }
 
-    /// A message is lost, which stands beside the lane of `at`.
+    /// Records the loss of a message, with a label beside the lane of `at`.
     fn lose(&mut self, at: ProcessId, envelope: &Envelope<Text>, cause: &str) {
         let text = self.on_the_way(envelope) + cause;
         self.line(at, LineKind::Lost, text);
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// A message's way has ended: that of the copy which the network would take.
+    /// Records the delivery or loss of a message, on the copy that the network would choose.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;
@@ -476,7 +475,7 @@ impl<'a> Story<'a> {
             self.sendings.push(again);
         }
         if is_set && matches!(end, End::Lost(_)) {
-            // One copy was all that there was, however often it was sent.
+            // A set holds a single copy, so the loss covers every send of the message.
             self.sendings.retain(|sending| !open(sending));
         }
     }
@@ -517,7 +516,7 @@ impl<'a> Story<'a> {
     }
 }
 
-/// The names of processes in texts: only the number, if each has another one.
+/// Shortens each process name to its last word (usually a number), if those words are unique.
 fn short(names: &[String]) -> Vec<String> {
     let number = |name: &String| name.rsplit(' ').next().expect("a word").to_owned();
     let numbers: Vec<String> = names.iter().map(number).collect();

@@ -1,8 +1,9 @@
-//! Which of a system's actions cannot be put off for ever: the assumptions that claims of liveness choose from.
+//! The fairness assumptions that liveness properties can use.
 //!
-//! Each is as fine as it has to be: a coarser class would be kept by actions that do not help. All are weak;
-//! `Fairness { strength: Strength::Strong, ..System::deliveries() }` is the strong one. Crashes, drops, partitions
-//! and stabilisation belong to no class: none of them has to happen.
+//! Classes are fine-grained, because unrelated actions could satisfy a coarser class. Crashes,
+//! drops, partitions and stabilisation have no class, because they need not happen. The assumptions
+//! are weak. For a strong one, write
+//! `Fairness { strength: Strength::Strong, ..System::deliveries() }`.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -17,8 +18,8 @@ use crate::ids::interned::content_hash;
 use crate::processes::Action;
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Delivery: a message that can be delivered for long enough is delivered. On a set or bag each message is a class of its
-    /// own. On FIFO each link is one: it delivers its first message.
+    /// A message that stays deliverable is eventually delivered. Each message is a fairness class
+    /// on a set or bag network, and each link is a class on a FIFO network.
     pub fn deliveries() -> Fairness<Self> {
         Fairness::weak(
             "delivery of each message, on FIFO on each link",
@@ -34,7 +35,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         )
     }
 
-    /// A timer that is set for long enough fires, each at each process by itself.
+    /// A timer that stays enabled eventually fires. Each timer of each process is a separate class.
     pub fn timers() -> Fairness<Self> {
         Fairness::weak("each timer of each process", |_, action| match action {
             Action::Timeout(id, timer) => Some(number(&(id, timer))),
@@ -42,7 +43,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Records become durable, at each process.
+    /// The pending records of each process eventually become durable.
     pub fn flushes() -> Fairness<Self> {
         Fairness::weak("the disk of each process", |_, action| match action {
             Action::Flush(id) => Some(u64::from(id.0)),
@@ -50,7 +51,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Recovery: a process that is down comes up again.
+    /// A crashed process eventually recovers.
     pub fn recoveries() -> Fairness<Self> {
         Fairness::weak("recovery of each process", |_, action| match action {
             Action::Recover(id) => Some(u64::from(id.0)),
@@ -58,8 +59,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Requests: the application makes each request that stays possible for long enough. The protocols' own claims do without,
-    /// since they are about requests that were made.
+    /// A request that stays enabled is eventually submitted. The built-in protocols' properties do
+    /// not need this assumption, because they concern requests that were already submitted.
     pub fn requests() -> Fairness<Self> {
         Fairness::weak("each request", |_, action| match action {
             Action::Submit(id, request) => Some(number(&(id, request))),
@@ -67,7 +68,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// A cut does not stay for ever.
+    /// A partition eventually heals.
     pub fn heals() -> Fairness<Self> {
         Fairness::weak("healing of the network", |_, action| match action {
             Action::Heal => Some(0),
@@ -75,11 +76,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The fairness assumptions of claims about classes of states, in this environment: messages arrive, timers fire, records
-    /// become durable, and, if `recoveries`, processes recover.
+    /// The fairness assumptions for a quotient: messages arrive, timers fire and records become
+    /// durable. If `recoveries` is set, processes also recover.
     ///
-    /// The fairness of timers is strong. Accurate timers fire only where all else has come to rest, so that a process that sends
-    /// again and again disables the timers of the others again and again.
+    /// Timers need strong fairness. Accurate timers fire only in quiescent states, so a process
+    /// that keeps sending repeatedly disables the timers of the others.
     pub fn fairness_of_classes(
         environment: &Environment,
         recoveries: bool,
@@ -100,7 +101,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// The same of a model's classes of states.
+/// Lifts a fairness assumption to the quotient model.
 pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     fairness: Fairness<System<P, A>>,
 ) -> Fairness<Quotient<System<P, A>>> {
@@ -114,7 +115,7 @@ pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     }
 }
 
-/// A class's number: of what it is, and not of when it was met.
+/// Identifies a fairness class by content, so the number does not depend on the search order.
 fn number<T: Hash>(of: &T) -> u64 {
     content_hash(of) as u64
 }

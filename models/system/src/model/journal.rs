@@ -1,4 +1,4 @@
-//! What happened in a step, in words: for counterexamples and the Explorer.
+//! Describes steps as text, for counterexamples and the Explorer.
 
 use quorate::protocol::{ProcessId, Protocol, Release};
 use quorate_checker::Run;
@@ -11,7 +11,7 @@ use crate::ids::{self, Id};
 use crate::processes::text::{Narrator, Notation, PendingText, ProcessText, StateText};
 use crate::processes::{Action, Event, Process};
 
-/// A release that is held back, in words.
+/// Describes a held-back effect.
 pub(crate) fn release<P: Protocol + 'static>(
     release: &Release<P>,
     name: &dyn Fn(ProcessId) -> String,
@@ -65,7 +65,7 @@ pub(crate) fn sentences<P: Protocol + 'static>(
 /// The sentence of an action, and the sentences of its events.
 type StepText = (String, Vec<String>);
 
-/// A run for people.
+/// Builds a readable report of a run.
 fn report(
     run: &IdRun,
     step: &dyn Fn(&[Id], ids::Action) -> StepText,
@@ -102,7 +102,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.narrator().sentence(&action.text(Notation(A::shown)))
     }
 
-    /// A run for people: who did what, what came of it, what was lost, and what each process believes then.
+    /// Describes each step of a run: its action, its events and the resulting state.
     pub fn describe_run(&self, run: &Run<Self>) -> RunReport {
         self.describe_ids(&self.ids_of_run(run, |state| state))
     }
@@ -159,7 +159,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.narrator().event(&event.text(Notation(A::shown)))
     }
 
-    /// A state for people: what each process believes, what is in flight, what the application knows.
+    /// Describes a state: the processes, the messages in flight and the application's view.
     pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {

@@ -40,8 +40,8 @@ use store::{Store, Stores};
 
 /// A protocol's processes in an environment, with an application above them.
 ///
-/// Paxos, of which the application wants one thing: that 7 is chosen. Messages are lost, repeated and late, and one process may
-/// crash:
+/// This example checks that Paxos can choose 7 and no other value. Messages may be lost, duplicated
+/// and delayed, and one process may crash.
 ///
 /// ```
 /// use quorate::paxos::{Output, Paxos, Quorums, Request, State, Timer};
@@ -95,13 +95,13 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) stores: Stores<P>,
     pub(crate) views: Store<A::View, ViewMemo<P, A>>,
     pub(crate) renumbered: Renumbered,
-    /// The state in which runs begin, if it is another one than the first.
+    /// Overrides the initial states, if set.
     pub(crate) beginning: Option<State>,
     /// Set by [`crate::orbits`].
     pub(crate) permuting: Option<Permuting<P, A>>,
     /// Set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
-    /// Set by [`Self::bound_unstable_campaigns`], or by [`crate::renumbering::bound_unstable_campaigns`].
+    /// Set by [`Self::bound_unstable_campaigns`] or its counterpart in `renumbering`.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
@@ -122,7 +122,7 @@ type MoreRequests<P, V> =
 /// The function by which a quotient finds canonical forms.
 pub(crate) type CanonicalForm<P, A> = fn(&System<P, A>, &SystemState<P, A>) -> SystemState<P, A>;
 
-/// The code of a system that needs `Permute`.
+/// The functions that need a `Permute` bound, stored as pointers so that `System` needs none.
 pub(crate) struct Permuting<P: Protocol + 'static, A: Application<P> + 'static> {
     pub part: fn(&System<P, A>, Part, &Permutation) -> Id,
     pub canonical: CanonicalForm<P, A>,
@@ -132,7 +132,7 @@ pub(crate) struct Permuting<P: Protocol + 'static, A: Application<P> + 'static> 
 /// A numbering, and the canonical form that it defines.
 type QuotientBy<P, A> = (&'static dyn Numbering<P, A>, CanonicalForm<P, A>);
 
-/// The state that a step leads to, and what happened on the way.
+/// The next state and the events of a step.
 pub type Step<P, A> = (SystemState<P, A>, Vec<Event<P>>);
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
@@ -140,7 +140,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     ///
     /// # Panics
     ///
-    /// If the environment makes no sense for so many processes: see [`Environment::validate`].
+    /// If the environment is invalid for this number of processes: see [`Environment::validate`].
     pub fn new(protocol: P, application: A, environment: Environment) -> Self {
         if let Err(why) = environment.validate(protocol.processes()) {
             panic!("{why}");
@@ -187,9 +187,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that no trigger of a *leads to* property is true before stabilisation. If there
-    /// is no other kind of liveness property, the search then stores no steps of unstable states.
-    /// It checks the declaration in each of them, and reports a panic if it is false.
+    /// Declares that no trigger of a *leads to* property is true before stabilisation. If there is
+    /// no other kind of liveness property, the search then stores no steps of unstable states. The
+    /// search reports a panic if an unstable state contradicts the declaration.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
@@ -225,13 +225,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }
     }
 
-    /// Lets all runs begin in a state of this system.
+    /// Makes `state` the only initial state.
     pub fn begin_at(&mut self, state: SystemState<P, A>) {
         self.beginning = Some(self.ids_of(&state));
     }
 
-    /// A nearest state after `start` in which this is true of the processes that are up, while the application asks for nothing and the
-    /// network is whole; `None` if there is none among the nearest thousand.
+    /// The state nearest to `start` whose running processes satisfy `is_true`. The search submits
+    /// no requests and starts no partitions. It returns `None` after at most 1,000 states.
     pub fn when(
         &self,
         start: &SystemState<P, A>,
@@ -257,7 +257,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         &self.application
     }
 
-    /// The assumptions.
+    /// The assumptions about the network, disks, timers and faults.
     pub fn environment(&self) -> &Environment {
         &self.tables.environment
     }
@@ -267,21 +267,20 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.names(&|id| self.protocol.name(id))
     }
 
-    /// Whether a cut keeps the messages of one process from another.
+    /// Whether a partition blocks messages from `from` to `to`.
     pub fn is_cut(&self, state: &SystemState<P, A>, from: ProcessId, to: ProcessId) -> bool {
         state
             .counters()
             .is_cut(self.environment().one_way, from, to)
     }
 
-    /// Whether each process that crashed now would find, when it recovers, what it believes durable; but for
-    /// what is still being written.
+    /// Whether each running process's disk, with its pending records, matches `Protocol::durable`.
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
     }
 
-    /// Whether something that may happen in a state is held up, because a link that it needs is full.
+    /// Whether a full link blocks an action that is otherwise enabled.
     pub fn is_held_up(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().is_held_up(&self.ids_of(state))
     }
@@ -291,12 +290,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().has_accurate_timers(state.stable)
     }
 
-    /// Whether a process could campaign, if a bound of the model ([`Application::permits`]) did not forbid it.
+    /// Whether a process could campaign if [`Application::permits`] did not forbid it.
     pub fn withholds_campaign(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().withholds_campaign(&self.ids_of(state))
     }
 
-    /// The next state and what happened on the way, or nothing if the action changes nothing.
+    /// The next state and the events, or `None` if the action changes nothing or is blocked.
     pub fn explain(&self, state: &SystemState<P, A>, action: &Action<P>) -> Option<Step<P, A>> {
         let (next, events) = self.explain_ids(&self.ids_of(state), self.id_of_action(*action))?;
         Some((self.typed(&next), events))

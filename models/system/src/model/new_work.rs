@@ -8,7 +8,6 @@ use crate::processes::Process;
 type Requests<P> = fn(&[&Process<P>]) -> Vec<(ProcessId, <P as Protocol>::Request)>;
 type Recognises<P> = fn(ProcessId, &<P as Protocol>::Output) -> bool;
 
-/// The most requests of a client.
 const REQUESTS_MAX: usize = 100;
 
 /// A client that makes one request after another once a system has [settled](super::settle).
@@ -27,9 +26,8 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// A client without requests. `property` names the liveness property that it gets all responses.
-    /// It stops waiting for a response, and makes the request again, at an output that `asks_again`
-    /// accepts.
+    /// A client without requests. `property` names the liveness property that every request gets a
+    /// response. The client retries its current request after an output that `asks_again` accepts.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -38,8 +36,8 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Adds a request. `choices` sees the running processes, and returns each way to make it: none
-    /// while the client should wait. With symmetry, it must treat interchangeable processes alike.
+    /// Adds a request. `choices` maps the running processes to the possible submissions, or to none
+    /// if the client should wait. With symmetry, it must treat interchangeable processes alike.
     ///
     /// # Panics
     ///
@@ -75,7 +73,7 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// A clause about the client, once it has begun.
+    /// Describes the client's progress, once it has begun.
     pub(super) fn words(&self, stage: Stage) -> Option<String> {
         let (responses, all) = (stage.responses(), self.calls.len());
         let waits = if stage.waits() { ", and waits" } else { "" };
@@ -84,7 +82,7 @@ impl<P: Protocol> NewWork<P> {
     }
 }
 
-/// The progress of the client: the number of its requests that were made, plus that of its responses.
+/// The client's progress: the number of requests submitted plus the number of responses received.
 ///
 /// It is stored beside the application's view, because a system's state cannot gain a field.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]

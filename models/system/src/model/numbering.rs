@@ -1,4 +1,4 @@
-//! The ballots or terms of a protocol, as a [`System`] knows them.
+//! The interface through which a [`System`] finds and renames ballots or terms.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +13,8 @@ use crate::processes::Process;
 /// The ballots or terms of a protocol, and their canonical values. A system has one numbering.
 ///
 /// The renaming of a state depends only on the set of its numbers and on [`Faults`], so the search
-/// computes it once for each set. A fact about a process that the renaming needs can be a number
-/// of a kind of its own.
+/// computes it once for each set. If the renaming needs another fact about a process, encode that
+/// fact as a number of a separate kind.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The numbers in a process.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;
@@ -22,16 +22,17 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The numbers in a message.
     fn in_message(&self, message: &P::Message) -> BTreeSet<Number>;
 
-    /// A process with other numbers.
+    /// Applies a renaming to a process.
     fn renamed_process(&self, process: &Process<P>, renaming: &Renaming) -> Process<P>;
 
-    /// A message with other numbers.
+    /// Applies a renaming to a message.
     fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message;
 
     /// The renaming that gives the canonical form of a state with these sorted numbers.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
-    /// A renaming that gives another state of the same class, for [`same_steps`](crate::renumbering::same_steps).
+    /// A renaming to another state of the class, for
+    /// [`same_steps`](crate::renumbering::same_steps).
     fn raised(&self, numbers: &[Number]) -> Renaming;
 }
 
@@ -43,7 +44,7 @@ pub struct Faults {
     pub crashes: u8,
 }
 
-/// The numbers in a part of a state, each once, in order.
+/// The distinct ballots or terms in a process or a message, sorted.
 pub type Numbers = Interned<Vec<Number>>;
 
 /// The results of [`System::renumbered`] and its helpers.

@@ -23,12 +23,12 @@ use crate::processes::{Action, Event, InternedProcess, Process};
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
 type Cause<P> = (InternedProcess<P>, Happening<P>);
-/// Judges a whole step of a process, which may have several calls of the protocol or none.
+/// Checks a whole step of a process, which may call the protocol any number of times.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds the property that `holds` is true of every call of the protocol, including a call that
-/// changes no state. It does not judge the starts that produce the initial state, or the delivery of
-/// a message that the model has removed as spent.
+/// changes no state. The property does not cover the starts that produce the initial state, or the
+/// delivery of a message that the model has removed as spent.
 ///
 /// # Panics
 ///
@@ -49,11 +49,11 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// With its bit.
+    /// The audit, with the index of its bit in `broken`.
     audit: Option<(usize, Audit<P>)>,
-    /// For each step that breaks promises, a bit for each of them.
+    /// Maps a step to the bit mask of the promises that it breaks.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// Whether a model takes steps without the tables, so that a property must repeat them.
+    /// Whether the model bypasses the tables, so a promise must re-run each step to check it.
     pub misses_steps: bool,
 }
 

@@ -21,7 +21,7 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// The abstract protocol, with this instance's processes and quorums.
     fn evaluator(&self) -> &Evaluator;
 
-    /// An element of the named sort, in the words of the model's reports.
+    /// Formats an element of the named sort for reports.
     fn element(&self, sort: &str, element: Element) -> String;
 
     /// Whether an event may cause abstract actions.
@@ -30,10 +30,10 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// Performs the actions for a request of the application. By default there are none.
     fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
 
-    /// Performs the actions for an observed event. `later` has the step's remaining ones.
+    /// Performs the actions for an observed event. `later` holds the step's remaining events.
     fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
 
-    /// The sentence of a rule of the correspondence that a process violates in an abstract state.
+    /// Describes how a process disagrees with the abstract state, or returns `None` if it agrees.
     fn mismatch(&self, state: &AbstractState<'_>, process: &Process<P>) -> Option<&'static str>;
 }
 

@@ -1,11 +1,10 @@
 //! Properties that read only some parts of a state.
 //!
-//! A search evaluates an ordinary property on every state. It evaluates these once for each
-//! distinct argument, and millions of states share a few thousand processes and views. The function
-//! of such a property must depend on its arguments alone.
+//! A search evaluates an ordinary property on every state, but a scoped property only once for each
+//! distinct argument. Millions of states share a few thousand processes and views. The predicate
+//! must depend on its arguments alone.
 //!
-//! None of them can depend on the absence of a message that is not recorded, so all allow
-//! subsumption.
+//! Scoped properties allow subsumption, as they cannot detect the absence of an unrecorded message.
 //!
 //! The conditions are ordinary [`Condition`]s, so every other checker accepts them too. A function
 //! that wraps one has no scope. It is evaluated on every state, and the check prints a note.
@@ -39,8 +38,8 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// The condition whose witnesses `has_witness` finds. Its last argument is the value that the
-/// user's predicate has on a witness.
+/// Builds a scoped condition. The last argument of `has_witness` is the predicate value that makes
+/// a witness: `false` for `All`, and `true` for `Any`.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -189,8 +188,8 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// The goal that eventually always holds of the processes that are up. If all goals of a system that
-/// [settles](crate::settle) are such, the search forgets the view and the processes that stay down.
+/// Requires that the running processes eventually always satisfy `holds`. If a system that
+/// [settles](crate::settle) has only such goals, the search omits the view and crashed processes.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -211,16 +210,16 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
     })
 }
 
-/// The same property, whose functions of states do not read the network. If one does, it panics.
+/// Declares that a property's state predicates do not read the network. Reading it then panics.
 ///
-/// This covers liveness properties and their bounds. It leaves alone properties of steps, and the
-/// narrower conditions of this module.
+/// This includes liveness properties and their bounds, but not step properties or scoped
+/// conditions.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // The reply of `holds`, which can be asked only once there is a state.
+        // The scope of `holds` is queried lazily, because the query needs a state.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()
@@ -249,7 +248,7 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     map_functions(property, on_state, on_case, |on_step| on_step)
 }
 
-/// A property with other functions.
+/// Transforms each predicate of a property.
 pub(crate) fn map_functions<M: Model, N: Model>(
     property: Property<M>,
     on_state: impl Fn(OnState<M>) -> OnState<N>,
@@ -281,7 +280,7 @@ pub(crate) fn map_functions<M: Model, N: Model>(
     }
 }
 
-/// [`Quotient::claim`], which keeps the scopes of the property.
+/// Like [`Quotient::claim`], but preserves the scopes of the property.
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {
@@ -314,7 +313,7 @@ pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     map_functions(property, on_state, on_case, on_step)
 }
 
-/// The reply of a predicate that passes the canonical form to one with this reply.
+/// Marks a known scope as reading the canonical form.
 fn of_canonical(reply: Reply) -> Reply {
     match reply {
         Reply::Scoped(scope) if scope != Scope::UNKNOWN => Reply::Scoped(Scope {

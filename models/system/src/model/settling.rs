@@ -15,8 +15,8 @@ use crate::ids::scope::{Reads, Reply, address, ask, scoped};
 use crate::ids::tables::Settles;
 use crate::processes::Action;
 
-/// What may go on after a system has [settled](settle). By default, every process recovers, and no
-/// request is made or retried.
+/// The behaviour allowed after a system has [settled](settle). By default, every process recovers,
+/// and no request is made or retried.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct Settling<P: Protocol> {
@@ -54,22 +54,22 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Lets the application go on making these requests. Each is made when no message is in flight,
-    /// and none is put off forever.
+    /// Lets the application keep submitting the requests that `is_retried` accepts. Each is
+    /// submitted only when no message is in flight, and none is postponed forever.
     pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
         self.is_retried = Some(is_retried);
         self
     }
 
-    /// Adds a client that appears after stabilisation, and the liveness property that it gets all its
-    /// responses. Its requests must differ from the application's.
+    /// Adds a client that appears after stabilisation, and the liveness property that it gets all
+    /// its responses. Its requests must differ from the application's.
     pub fn serving(mut self, work: NewWork<P>) -> Self {
         self.new_work = Some(work);
         self
     }
 
-    /// Makes merging the automatic search. It pays if the application has
-    /// [keys](Application::merge_key).
+    /// Makes the automatic search merge states, which helps if [keys](Application::merge_key)
+    /// exist.
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -77,11 +77,11 @@ impl<P: Protocol> Settling<P> {
 }
 
 impl Environment {
-    /// Why a system cannot [`settle`] in this environment, if it cannot.
+    /// Checks that a system can [`settle`] in this environment.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter.
+    /// Returns a message that names the offending parameter.
     pub fn validate_settling(&self) -> Result<(), String> {
         let needed = if self.network != NetworkKind::Set {
             "--network set"
@@ -102,18 +102,18 @@ impl Environment {
     }
 }
 
-/// Lets a system stabilise at any moment, and judges its liveness properties by the runs that do.
+/// Lets a system stabilise at any moment, and checks liveness only on the runs that stabilise.
 ///
-/// After stabilisation there are no faults, no duplicates and only the requests of [`Settling`]. Timers are accurate,
-/// and [`Application::permits`] and [`Application::withholds`] no longer bound them. This replaces the
-/// fairness assumptions.
+/// After stabilisation there are no faults, no duplicates and only the requests of [`Settling`].
+/// Timers are accurate, and [`Application::permits`] and [`Application::withholds`] no longer bound
+/// them. This call replaces the fairness assumptions.
 ///
 /// Safety is judged before stabilisation, as without this call. The search for liveness also
 /// evaluates the invariants of [`processes`](crate::scoped::processes) and
 /// [`pairs`](crate::scoped::pairs) after stabilisation, on the running processes.
 ///
 /// The search finds every state of the processes by subsumption, and follows the synchronous runs
-/// from each. It works with [`orbits`](crate::orbits). `docs/evidence/reductions.md` has the argument.
+/// from each. It works with [`orbits`](crate::orbits). See `docs/evidence/reductions.md` for why.
 ///
 /// # Panics
 ///
@@ -156,7 +156,7 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     checked.model.new_work = settling.new_work;
     let properties = std::mem::take(&mut checked.properties).into_iter();
     checked.properties = properties.map(within_bounds).collect();
-    // A search for safety alone takes the first properties.
+    // Safety properties go first, because a safety-only search takes a prefix of the list.
     (checked.properties).sort_by_key(|it| it.condition.is_liveness());
 }
 
@@ -164,7 +164,7 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     environment: &Environment,
     is_retried: Option<fn(&P::Request) -> bool>,
 ) -> Vec<Fairness<System<P, A>>> {
-    // What waits for quiescence is disabled again and again, and so is stabilisation by restarts.
+    // Fairness is strong because traffic disables timers, and crashes disable stabilisation.
     let strong = |fairness| Fairness {
         strength: Strength::Strong,
         ..fairness
@@ -192,8 +192,8 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// A safety property without witnesses beyond the bounds, or a liveness property without a bound.
-/// An invariant of processes still applies to those that run after stabilisation.
+/// Restricts a safety property to the states within the environment's bounds, or removes the bound
+/// of a liveness property. Process invariants still cover running processes after stabilisation.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -210,7 +210,7 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // A predicate without a scope is evaluated when it is asked, so it gets an initial state.
+        // Querying the scope runs an unscoped predicate, so the query needs a valid state.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

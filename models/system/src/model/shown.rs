@@ -1,5 +1,4 @@
-//! How the Explorer shows processes in an environment: side by side, with their disks, what is in flight between them, and what the
-//! application knows.
+//! Presents a system's processes, disks, network and application in the Explorer.
 
 use std::fmt::Debug;
 
@@ -26,7 +25,7 @@ pub trait OfSystem:
 {
     /// The protocol.
     type Protocol: Protocol + 'static;
-    /// The application above it.
+    /// The application that uses the protocol.
     type Application: Application<Self::Protocol> + 'static;
 
     /// The system.
@@ -151,7 +150,7 @@ impl<M: OfSystem> Shows<M> for Processes {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// The parts of a state: each process, by id; the network; the application; the environment.
+    /// One panel for each process, followed by the network, the application and the environment.
     fn panels(&self, state: &SystemState<P, A>) -> Vec<Panel> {
         let (narrator, mut panels) = (self.narrator(), Vec::new());
         let (notation, tree) = (Notation(A::shown), |value: &&dyn Debug| Value::of(value));

@@ -1,4 +1,4 @@
-//! A state of a [`System`](super::System), and how it reads.
+//! The state of a [`System`](super::System), and its `Debug` format.
 
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
@@ -15,10 +15,10 @@ use crate::processes::process::InternedProcess;
 use crate::processes::text::Notation;
 use crate::processes::{Network, Process, text};
 
-/// A view as states have it.
+/// A handle to an interned view.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The identity of a view in a system of these types, the abstract state if it is refined, and the
+/// The metadata of an interned view: its id, the abstract state (if refinement is checked), and the
 /// progress of [new work](super::NewWork).
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
@@ -28,7 +28,7 @@ pub struct ViewMemo<P, A>(
     pub(crate) Stage,
 );
 
-/// A state of a [`System`](super::System): handles to its parts, which read like the parts themselves.
+/// A state of a [`System`](super::System). Its parts are interned handles that implement `Deref`.
 #[derive_where(Eq, Hash, PartialEq)]
 pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Each process, by id.
@@ -43,12 +43,12 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub drops: u8,
     /// Partitions so far.
     pub partitions: u8,
-    /// The processes that a cut separates from process 0; where cuts are [one-way](super::Environment::one_way), those that hear nothing
-    /// of the others. None if there is no cut.
+    /// The side of the partition without process 0, or the empty set if there is no partition. For
+    /// a [one-way](super::Environment::one_way) partition, the side that cannot receive.
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The process that campaigned last. It is noted only while timers are accurate and processes campaign in turn.
+    /// The process that campaigned last. Tracked only with accurate timers and campaigns in turn.
     pub campaigned: Option<ProcessId>,
 }
 
@@ -65,7 +65,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
-    /// The processes that are up, with what they know.
+    /// The running processes and their states.
     pub fn live(&self) -> impl Iterator<Item = (ProcessId, &P::State)> {
         self.processes().filter_map(|(id, process)| {
             let state = process.state()?;
@@ -73,7 +73,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
         })
     }
 
-    /// The leader that an oracle (Ω) names to all processes: the first that is up. `None` if all are down.
+    /// The leader according to the oracle Ω: the first running process, if any.
     pub fn leader(&self) -> Option<ProcessId> {
         self.live().map(|(id, _)| id).next()
     }
@@ -85,7 +85,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
             .map(|process| (process.id, &**process))
     }
 
-    /// The processes that are not the same in another state, as they are here and as they are there.
+    /// The processes that differ between `self` and `other`, as pairs in that order.
     pub fn changed<'a>(
         &'a self,
         other: &'a Self,
@@ -121,7 +121,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
     }
 }
 
-/// For people: a line per process and per message.
+/// Prints one line per process and per message.
 impl<P: Protocol + 'static, A: Application<P> + 'static> Debug for SystemState<P, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_parts(&self.processes, &self.network, f)?;

@@ -35,7 +35,7 @@ pub(crate) struct Store<T: 'static, M: 'static = ()> {
     values: boxcar::Vec<(ProcessId, Interned<T, M>)>,
 }
 
-/// The owner of values whose owner does not matter.
+/// A placeholder for values that need no owner.
 const NOBODY: ProcessId = ProcessId(0);
 
 fn index_hash(hash: u128, owner: ProcessId) -> u64 {
@@ -176,7 +176,6 @@ impl<P: Protocol + 'static> Stores<P> {
         (identity.system == self.system.0).then_some(identity.id)
     }
 
-    /// The id of a process.
     fn process_id(
         &self,
         (protocol, tables): (&P, &Tables),
@@ -288,7 +287,7 @@ impl<P: Protocol + 'static> Stores<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// A process as this system's states have it.
+    /// Interns a process for use in this system's states.
     pub fn intern_process(&self, process: Process<P>) -> InternedProcess<P> {
         self.stores.processes.get(self.process_id(process))
     }

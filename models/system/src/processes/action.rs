@@ -11,29 +11,29 @@ use crate::ids::interned::Interned;
 pub enum Action<P: Protocol + 'static> {
     /// A process receives a message.
     Deliver(Interned<Envelope<P::Message>>),
-    /// A message is lost for ever.
+    /// The network drops a message.
     Drop(Interned<Envelope<P::Message>>),
     /// A timer fires.
     Timeout(ProcessId, Interned<P::Timer>),
-    /// The application asks for something.
+    /// The application submits a request.
     Submit(ProcessId, Interned<P::Request>),
     /// A process's oldest pending record becomes durable.
     Flush(ProcessId),
-    /// A process goes down, and takes these messages of its own along.
+    /// A process crashes, and these messages that it had sent are lost.
     Crash(ProcessId, Envelopes<P::Message>),
-    /// A process comes up again with what its disk holds.
+    /// A process restarts from its disk.
     Recover(ProcessId),
-    /// The network is cut between these and the others. Process 0 is among the others, so that each cut has one
-    /// form; but where cuts are [one-way](crate::Environment::one_way), these hear nothing of the others.
+    /// The network separates this set from the other processes, which include process 0. In a
+    /// [one-way](crate::Environment::one_way) partition, the set is whichever side cannot receive.
     Partition(ProcessSet),
-    /// The cut is healed.
+    /// The partition heals.
     Heal,
     /// Faults come to an end, and timers become accurate.
     Stabilise,
 }
 
 impl<P: Protocol + 'static> Action<P> {
-    /// The only process that this action can change; `None` for actions of the network and of time.
+    /// The only process that this action can change, or `None` if it affects only the environment.
     pub fn process(&self) -> Option<ProcessId> {
         match *self {
             Action::Deliver(envelope) => Some(envelope.to),

@@ -5,30 +5,30 @@ use quorate::protocol::{ProcessId, ProcessSet, Protocol, RecordOf};
 
 use super::Envelope;
 
-/// Something that happened on the way to the next state.
+/// An event within a step.
 #[derive_where(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Event<P: Protocol> {
-    /// A process wrote a record: forced, or lazy.
+    /// A process wrote a record. The flag is `true` for a forced write, and `false` for a lazy one.
     Wrote(ProcessId, RecordOf<P>, bool),
     /// A record became durable.
     Durable(ProcessId, RecordOf<P>),
-    /// A record was not durable yet when its process crashed, and is gone with all that waited for it.
+    /// A crash lost a pending record, along with the effects that were waiting for it.
     Lost(ProcessId, RecordOf<P>),
-    /// A message went out; or it was lost at once, because enough copies of it were in flight.
+    /// A message was sent. The flag is `false` if it was dropped because of `copies_max`.
     Sent(Envelope<P::Message>, bool),
-    /// A message was lost, because it was the oldest of enough on its link when another was sent.
+    /// A message was lost, either as the oldest on a full link or because the system settled.
     PushedOut(Envelope<P::Message>),
-    /// The application was told.
+    /// A process released an output to the application.
     Told(ProcessId, P::Output),
-    /// These can no longer be reached by the others, nor reach them.
+    /// A partition separated these processes from the others.
     Partitioned(ProcessSet),
-    /// All can reach each other again.
+    /// The partition healed.
     Healed,
     /// Faults came to an end, and timers became accurate.
     Stabilised,
 }
 
-/// A list of [`Event`]s, or none. To get the events of a step, call [`System::explain`](crate::System::explain).
+/// An optional list of [`Event`]s. See also [`System::explain`](crate::System::explain).
 #[derive_where(Debug)]
 pub struct Journal<P: Protocol>(Option<Vec<Event<P>>>);
 

@@ -1,8 +1,7 @@
-//! Wrong protocols, made from right ones without a hook in their cores.
+//! Injects bugs into a protocol without changing its code.
 //!
-//! A bug in a decision is a rule overridden. A bug in the order or the durability of effects is a
-//! [`Mutated`] protocol that rewrites them; a disk that forgets is one that rewrites what a start
-//! recovers; a timer that is forgotten is one that it never sets.
+//! To inject a wrong decision, override one of the protocol's rules. For other bugs, [`Mutated`]
+//! can reorder or weaken effects, alter the state recovered from disk, or suppress a timer.
 
 use std::fmt::{self, Debug};
 
@@ -11,23 +10,23 @@ use quorate::protocol::{
     Effect, EffectList, Effects, Input, ProcessId, Protocol, RecordOf, TimerKind,
 };
 
-/// Rewrites what a step wants done, seeing the state before and after it.
+/// Rewrites the effects of a step, given the states before and after the step.
 pub type RewriteEffects<P> = fn(
     before: &<P as Protocol>::State,
     after: &<P as Protocol>::State,
     effects: Vec<Effect<P>>,
 ) -> Vec<Effect<P>>;
 
-/// Rewrites what a process finds on its disk when it starts.
+/// Rewrites the durable state that a process recovers at start-up.
 pub type RewriteRecovered<P> = fn(me: ProcessId, durable: &mut <P as Protocol>::Durable);
 
-/// Rewrites what replaces the log of a process.
+/// Rewrites the snapshot that replaces a process's log.
 pub type RewriteReplaced<P> = fn(durable: &mut <P as Protocol>::Durable);
 
-/// Whether a timer is one that is forgotten to be set.
+/// Selects the timers that the mutant never sets.
 pub type ForgottenTimer<P> = fn(timer: &<P as Protocol>::Timer) -> bool;
 
-/// A protocol with the types of another: what it does may differ, what it knows, says and writes is of the same form.
+/// A protocol with the same associated types as `P`, but possibly different behaviour.
 pub trait Like<P: Protocol>:
     Protocol<
         State = P::State,
@@ -54,17 +53,17 @@ where
 {
 }
 
-/// A protocol whose effects, recovery and timers are rewritten. Without rewrites it is the protocol itself.
+/// Wraps a protocol, and optionally rewrites its effects, recovery and timers.
 pub struct Mutated<P: Protocol> {
     /// The protocol that is mutated.
     pub protocol: P,
-    /// The bug in effects, if that is where it is.
+    /// Rewrites the effects of each step.
     pub effects: Option<RewriteEffects<P>>,
-    /// The bug in recovery, if that is where it is.
+    /// Rewrites the state recovered from disk.
     pub recovered: Option<RewriteRecovered<P>>,
-    /// The timers that are never set, if that is where the bug is.
+    /// Selects timers that are never set.
     pub forgotten: Option<ForgottenTimer<P>>,
-    /// The bug in what replaces a log ([`Protocol::durable`]), if that is where it is.
+    /// Rewrites the snapshot that replaces the log ([`Protocol::durable`]).
     pub replaced: Option<RewriteReplaced<P>>,
 }
 
@@ -163,21 +162,21 @@ impl<P: Protocol> Protocol for Mutated<P> {
     }
 }
 
-/// Where a bug is.
+/// A bug to inject.
 #[derive_where(Clone, Copy)]
 pub enum Bug<R: Copy, P: Protocol> {
-    /// A rule, by the name of its method, is overridden.
+    /// A rule is overridden. The string is the name of its method.
     Rule(&'static str, R),
     /// Effects are weakened or reordered.
     Effects(RewriteEffects<P>),
-    /// A disk forgets.
+    /// Recovery loses or alters durable state.
     Recovered(RewriteRecovered<P>),
     /// A timer is never set.
     Forgotten(ForgottenTimer<P>),
 }
 
 impl<R: Copy, P: Protocol> Bug<R, P> {
-    /// The protocol with the bug, made of the one by these rules, or by the published ones if there are none.
+    /// Builds the mutant. `protocol` receives the faulty rules, or `None` for the published ones.
     pub fn put_into(&self, protocol: impl FnOnce(Option<R>) -> P) -> Mutated<P> {
         let rules = match self {
             Bug::Rule(_, wrong) => Some(*wrong),
@@ -205,7 +204,7 @@ impl<R: Copy, P: Protocol> Debug for Bug<R, P> {
     }
 }
 
-/// Makes these records lazy.
+/// Turns the forced writes that `is_lazy` selects into lazy writes.
 pub fn unforced<P: Protocol>(
     effects: Vec<Effect<P>>,
     is_lazy: fn(&RecordOf<P>) -> bool,
@@ -217,7 +216,7 @@ pub fn unforced<P: Protocol>(
     effects.into_iter().map(weaken).collect()
 }
 
-/// The effects with other messages in the place of those for which `other` has one.
+/// Replaces each sent message for which `other` returns a substitute.
 pub fn instead<P: Protocol>(
     mut effects: Vec<Effect<P>>,
     other: impl Fn(&P::Message) -> Option<P::Message>,

@@ -1,7 +1,7 @@
-//! What is in flight between processes.
+//! The messages in flight between processes.
 //!
-//! The network is kept by sender: an [`Outbox`] has what one process has in flight. What others send does
-//! not touch it, so of each process there are few.
+//! Messages are stored by sender, in one [`Outbox`] per process. Sends by other processes do not
+//! affect an outbox, so there are few distinct outboxes to intern.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -16,7 +16,7 @@ use crate::ids::interned::{Identity, Interned};
 use crate::ids::link::{self, Handle};
 use crate::ids::subsumption::probe;
 
-/// A message on its way.
+/// A message with its sender and receiver.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Envelope<M> {
     /// The sender.
@@ -34,7 +34,7 @@ impl<M: Debug> Debug for Envelope<M> {
 }
 
 impl<M> Envelope<M> {
-    /// From whom to whom.
+    /// The sender and the receiver.
     pub fn link(&self) -> (ProcessId, ProcessId) {
         (self.from, self.to)
     }
@@ -43,11 +43,11 @@ impl<M> Envelope<M> {
 /// The messages in flight.
 #[derive(Clone, Eq)]
 pub struct Network<M: 'static> {
-    /// By sender.
+    /// Indexed by sender.
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
 }
 
-// Comparing, hashing and printing a hidden network read it too.
+// These impls call `outboxes()`, so that they count as reads of a hidden network.
 impl<M: PartialEq> PartialEq for Network<M> {
     fn eq(&self, other: &Self) -> bool {
         self.outboxes() == other.outboxes()
@@ -69,7 +69,7 @@ impl<M: Debug> Debug for Network<M> {
 }
 
 impl<M> Network<M> {
-    /// The network of a state that is shown to a function which must not read it.
+    /// A placeholder that unwinds when read, for functions that must not depend on the network.
     pub(crate) fn hidden() -> Self {
         let outboxes = SmallVec::new();
         Self { outboxes }
@@ -84,8 +84,7 @@ impl<M> Network<M> {
 }
 
 impl<M: Data> Network<M> {
-    /// All copies in flight, in canonical order: sorted; on a FIFO network by link, and within a link by the
-    /// order of sending.
+    /// All copies in flight, sorted by link and then by value (on a FIFO network, by send order).
     pub fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         let outboxes = self.outboxes().iter();
         outboxes.flat_map(|outbox| outbox.in_flight())
@@ -114,7 +113,7 @@ pub struct Outbox<M: 'static> {
     in_flight: Vec<Interned<Envelope<M>>>,
 }
 
-/// An outbox as states have it.
+/// A handle to an interned outbox.
 pub type InternedOutbox<M> = Interned<Outbox<M>, Identity>;
 
 /// Messages, in order.
@@ -132,19 +131,18 @@ impl<M: Data> Outbox<M> {
         Self { in_flight }
     }
 
-    /// Puts one copy on its way. Returns whether it went out: it is lost at once if enough copies are in flight.
+    /// Adds one copy of a message. Drops it and returns `false` if `copies_max` are in flight.
     pub fn send(&mut self, environment: &Environment, envelope: Interned<Envelope<M>>) -> bool {
         link::send(&mut self.in_flight, environment, envelope, |one, other| {
             Envelope::cmp(&one, &other)
         })
     }
 
-    /// All copies in flight.
     pub(crate) fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         self.in_flight.iter().copied()
     }
 
-    /// The distinct envelopes of which a copy may be delivered, or dropped, next.
+    /// The distinct messages that may be delivered or dropped next.
     pub fn deliverable(
         &self,
         kind: NetworkKind,
@@ -157,7 +155,7 @@ impl<M: Data> Outbox<M> {
         link::remove(&mut self.in_flight, envelope);
     }
 
-    /// The copies that it has and another has not.
+    /// The multiset difference `self - other`.
     pub(crate) fn beyond(&self, other: &Self) -> Vec<Interned<Envelope<M>>> {
         let mut rest = other.in_flight.clone();
         let mut beyond = self.in_flight.clone();
@@ -173,13 +171,13 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// The lists of messages that a crash of the sender may lose: on a bag any part, on a FIFO link
-    /// the newest, on a set none.
+    /// The lists of messages that a crash of the sender may lose. A bag loses any subset, a FIFO
+    /// link loses a suffix, and a set loses nothing.
     pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
         link::crash_losses(&self.in_flight, kind)
     }
 
-    /// Takes out what a crash has taken along: of each envelope the copies sent last.
+    /// Removes the newest copy of each of these messages, as a crash of the sender does.
     pub fn remove_last(&mut self, envelopes: &[Interned<Envelope<M>>]) {
         link::remove_last(&mut self.in_flight, envelopes);
     }

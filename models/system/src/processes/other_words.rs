@@ -1,4 +1,4 @@
-//! Of canonical forms, in which ballots and terms have other numbers, the part that is alike in all protocols.
+//! Protocol-independent helpers for renumbering ballots and terms.
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 

@@ -1,7 +1,7 @@
-//! One process with its disk, and what happens to it: the only place where a protocol is stepped.
+//! A process with its disk, and its step function.
 //!
-//! What a process makes of something depends on nothing but the process, its protocol and the environment's
-//! disk: so it is a function, worked out once for each process and thing that can happen to it.
+//! A step depends only on the process, the input, the protocol and the environment's parameters. It
+//! is therefore computed once for each pair of a process state and an input.
 
 use std::hash::{Hash, Hasher};
 
@@ -19,17 +19,16 @@ use crate::ids::interned::{Identity, Interned};
 /// One process: up or down, with its disk.
 #[derive_where(Clone, Debug, Eq, PartialEq)]
 pub struct Process<P: Protocol> {
-    /// Its id.
+    /// The id of the process.
     pub id: ProcessId,
-    /// The driver, with the state of the process, the pending records, and the releases that wait for them. `None` while the
-    /// process is down.
+    /// The volatile state, pending records and held-back effects. `None` while the process is down.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
 }
 
-/// In this order, so that fingerprints stay what they were before there was a driver: addresses in the Explorer are made of
-/// them, and they decide which of equally short runs is told.
+/// The field order must not change. Fingerprints depend on it, and they determine Explorer
+/// addresses and the choice among equally short counterexamples.
 impl<P: Protocol> Hash for Process<P> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.id.hash(hasher);
@@ -42,23 +41,23 @@ impl<P: Protocol> Hash for Process<P> {
     }
 }
 
-/// A process as states have it.
+/// A handle to an interned process.
 pub type InternedProcess<P> = Interned<Process<P>, Identity>;
 
 /// The cause of a step of a process: an input, a flush, a start or a crash.
 #[derive_where(Clone, Copy)]
 pub enum Happening<P: Protocol + 'static> {
-    /// It comes up, for the first time or again.
+    /// The process starts or restarts.
     Start,
-    /// It receives a message.
+    /// The process receives a message.
     Receive(Interned<Envelope<P::Message>>),
-    /// Its timer fires.
+    /// A timer fires.
     Timeout(Interned<P::Timer>),
-    /// The application asks for something.
+    /// The application submits a request.
     Submit(Interned<P::Request>),
-    /// Its oldest pending record becomes durable.
+    /// The oldest pending record becomes durable.
     Flush,
-    /// It goes down.
+    /// The process crashes.
     Crash,
 }
 
@@ -108,7 +107,7 @@ impl<'a, P: Protocol> ProtocolStep<'a, P> {
 pub(crate) type Observer<'a, P> = &'a dyn Fn(&ProtocolStep<'_, P>);
 
 impl<P: Protocol> Process<P> {
-    /// Before its first start.
+    /// A process that has not started yet.
     pub(crate) fn blank(id: ProcessId, durable: P::Durable) -> Self {
         Self {
             id,
@@ -117,17 +116,17 @@ impl<P: Protocol> Process<P> {
         }
     }
 
-    /// Its state, if it is up.
+    /// The volatile state, or `None` if the process is down.
     pub fn state(&self) -> Option<&P::State> {
         self.driver.as_ref().map(|driver| &driver.state)
     }
 
-    /// Whether it is up.
+    /// Whether the process is running.
     pub fn is_up(&self) -> bool {
         self.driver.is_some()
     }
 
-    /// The records that are not durable, oldest first, each with what waits for it: none if it is down.
+    /// The pending records with their held-back effects, oldest first. A crashed process has none.
     pub fn pending(&self) -> impl Iterator<Item = &Pending<P>> {
         let driver = self.driver.iter();
         driver.flat_map(|driver| driver.hold_back.pending())
@@ -139,8 +138,7 @@ impl<P: Protocol> Process<P> {
         driver.map_or(0, |driver| driver.hold_back.len())
     }
 
-    /// Whether the fold of pending records onto durable ones is what the process believes: what a crash leaves
-    /// behind is then what a recovery would have been told.
+    /// Whether the disk, with the pending records applied, equals `Protocol::durable` of the state.
     pub(crate) fn reads_back(&self, protocol: &P) -> bool {
         let Some(driver) = &self.driver else {
             return true;
@@ -152,7 +150,7 @@ impl<P: Protocol> Process<P> {
         durable == protocol.durable(&driver.state)
     }
 
-    /// The process after this happening, and the events in consequence, in order.
+    /// Takes one step, and returns the new process and the events in order.
     pub(crate) fn after(
         &self,
         happening: Happening<P>,
@@ -193,7 +191,6 @@ struct Surroundings<'a, P: Protocol> {
     environment: &'a Environment,
     timers: TimersRunning<P>,
     durable: P::Durable,
-    /// The events so far.
     events: Vec<Event<P>>,
 }
 
@@ -250,7 +247,7 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         self.events.push(Event::Told(self.id, output));
     }
 
-    /// Timers are read off the state.
+    /// Does nothing, because the model derives the timers from the state.
     fn set_timer(&mut self, _: P::Timer) {}
 
     fn cancel_timer(&mut self, _: P::Timer) {}
@@ -292,9 +289,9 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Not if an equal output waits, so that one more would change nothing; or so many equal sends that
-    /// one more would be lost when it is released: on a bag or FIFO those that are released together
-    /// with it, for a copy released earlier may be delivered before; on a set any.
+    /// Rejects an output if an equal one is held back, and a send that the network would drop as a
+    /// surplus copy. On a set network, any held-back copy counts. Otherwise only copies released by
+    /// the same flush count, because a copy released earlier may already have been delivered.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
         match effect {
@@ -321,7 +318,7 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
     }
 }
 
-/// The contents of a disk whose records were replaced by the fewest with the same fold.
+/// The contents of a disk after compaction, rebuilt from the minimal list of records.
 fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     let mut rewritten = P::Durable::default();
     for record in durable.records() {
@@ -330,8 +327,8 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The state of a process and the contents of its disk. Of a process, conditions of spentness may depend on nothing else: neither
-/// on pending records, nor on the releases that wait for them.
+/// The volatile state and the disk of a process. This omits pending records and held-back effects,
+/// because rules for spent messages must not depend on them.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.

@@ -22,7 +22,7 @@ pub(crate) struct Notation(pub fn(&dyn Any) -> Option<Box<dyn Debug>>);
 impl Notation {
     pub const PLAIN: Self = Self(|_| None);
 
-    /// Applies `format` to a value as people see it.
+    /// Applies `format` to the displayed form of a value.
     pub fn with<T>(self, value: &(impl Any + Debug), format: fn(&&dyn Debug) -> T) -> T {
         let shown = (self.0)(value);
         format(&shown.as_deref().unwrap_or(value))
@@ -37,7 +37,7 @@ impl Notation {
     }
 }
 
-/// A value in words. Two are equal if their values are.
+/// A formatted value. The hash distinguishes different values that have the same text.
 #[derive(Clone, Eq, PartialEq)]
 pub(crate) struct Text {
     hash: u128,
@@ -136,7 +136,7 @@ impl<P: Protocol + 'static> Event<P> {
 /// A process in words.
 pub(crate) struct ProcessText {
     pub id: ProcessId,
-    /// Its state if it is up, and otherwise its disk.
+    /// `Ok` with the state of a running process, or `Err` with the disk of a crashed one.
     pub contents: Result<String, String>,
     pub pending: Vec<PendingText>,
 }
@@ -160,8 +160,7 @@ pub(crate) struct StateText {
     pub counters: Counters,
 }
 
-/// The two sides of a partition. Of a one-way partition: the senders, then those that do not hear
-/// them.
+/// Formats the two sides of a partition. If it is one-way, the blocked senders come first.
 pub(crate) fn sides(cut: ProcessSet, is_one_way: bool, names: &[String]) -> String {
     let side = |is_beyond: bool| {
         let all = (0..).map(ProcessId).zip(names);
@@ -172,7 +171,7 @@ pub(crate) fn sides(cut: ProcessSet, is_one_way: bool, names: &[String]) -> Stri
     [false, true].map(side).join(between)
 }
 
-/// Writes about the processes of one system.
+/// Formats the actions, events and states of one system.
 pub(crate) struct Narrator<'a> {
     pub names: Vec<String>,
     pub environment: &'a Environment,
@@ -235,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // A system that settles loses it.
+                    // If links are unbounded, the message was lost at stabilisation.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -1,4 +1,4 @@
-//! Checks that a driver's timers are those that the protocol reads off its state.
+//! Checks that the timers set and cancelled by effects match `Protocol::timers`.
 
 use quorate::protocol::{Effect, Input, Protocol};
 
@@ -6,16 +6,16 @@ use quorate::protocol::{Effect, Input, Protocol};
 pub(crate) struct TimersRunning<P: Protocol>(Vec<P::Timer>);
 
 impl<P: Protocol> TimersRunning<P> {
-    /// Those of a process in this state; none before it starts.
+    /// The timers of a process in `state`. A process that has not started has none.
     pub(crate) fn of(protocol: &P, state: Option<&P::State>) -> Self {
         Self(state.map_or_else(Vec::new, |state| protocol.timers(state)))
     }
 
-    /// Follows a step.
+    /// Applies the timer changes of a step.
     ///
     /// # Panics
     ///
-    /// If the timers are then not those that the protocol reads off its state.
+    /// If the running timers then differ from `Protocol::timers`.
     pub(crate) fn assert_after(
         &mut self,
         protocol: &P,
@@ -39,7 +39,7 @@ impl<P: Protocol> TimersRunning<P> {
             }
         }
         let read_off = protocol.timers(state);
-        // No timer is running twice.
+        // `running` has no duplicates, so this tests set equality.
         assert!(
             running.len() == read_off.len() && running.iter().all(|timer| read_off.contains(timer)),
             "the running timers are {running:?}, but `Protocol::timers` of {state:?} is {read_off:?}"

@@ -1,63 +1,59 @@
-//! Messages that can change nothing any more are left out of states: when that is right, and whether it is so here.
+//! Removes spent messages from states.
 //!
-//! A message is *spent* if a rule of the [`Application`] says so: one condition on its sender, one on its receiver, one on
-//! the application's view. A spent message is forgotten as soon as it is spent ([`System::is_spent`]). That is a claim
-//! about the protocol's code, so [`System::check_forgetting`] asks the code, at the end of a search.
+//! A message is *spent* if it meets all three conditions of an [`Application`] rule: on its sender,
+//! its receiver and the view ([`System::is_spent`]). The *reduced model* removes spent messages at
+//! once. The *whole model* keeps them in flight, where they displace no live message (`link_max`).
 //!
-//! # The claim
+//! * **Claim:** both models have the same states and steps, apart from spent messages (in flight or
+//!   held back) and their deliveries and drops. They also become quiescent in the same states, as
+//!   accurate timers require. So they agree on properties of processes, views and live messages.
+//! * **Condition:** each spent message, with each rule that makes it spent, satisfies 1 to 4 below.
+//! * **Checked:** by [`System::check_forgetting`], which runs the protocol's code after the search.
 //!
-//! The *whole model* keeps spent messages in flight. (They push out no other message there, on a link with a `link_max`.) Its states without their spent messages, in flight and held back, are those of the reduced
-//! model; so are its steps, but for deliveries and drops of spent messages, which lead to the same state without spent
-//! messages. Hence a claim about processes, views and messages that are not spent has the same answer in both. Where timers
-//! are accurate this needs one thing more: that the whole model comes to rest where the reduced model does.
+//! # Conditions
 //!
-//! # What is checked
+//! A *part* is a process's volatile state and disk ([`Knowledge`]). The check covers every part,
+//! view, step and message that the search stored ([`Interned`]), and all replies to spent messages.
+//! A part or a view *matches* if it meets the rule's condition on it.
 //!
-//! A *part* is what a process knows and what its disk holds ([`Knowledge`]). The search keeps every distinct part, the
-//! steps between them, every distinct view, and every message that was ever sent ([`Interned`]). Messages are asked about one
-//! by one; the answers that they get join them. For each message *m*, and each rule that calls *m* spent somewhere:
+//! 1. *Stability.* A matching sender, receiver or view still matches after any step, including a
+//!    crash or a recovery. A request counts as a step only if a matching view allows it.
+//! 2. *No effect.* When a matching receiver handles the message, its state does not change. It
+//!    writes nothing, emits nothing and requests no durability report.
+//! 3. *Spent replies.* Each reply is lost, or is spent given the replying part, any matching view
+//!    and any part of its destination. For a reply to the sender, only matching parts count.
+//! 4. *Termination.* No chain of replies leads from a message back to the same message.
 //!
-//! 1. *Spent for good.* Each step from a part that meets the rule's condition leads to one that meets it: of senders,
-//!    receivers and views alike, and whatever happens: deliveries, timers, requests, flushes, crashes, recoveries. A request
-//!    counts only if some view that meets the rule's condition allows it.
-//! 2. *In vain.* Each part that takes input, and meets the condition on the receiver, is stepped with *m*. It writes nothing,
-//!    emits nothing, asks for no report, and its state stays as it is.
-//! 3. *Answered in vain.* What it sends thereupon is lost, or spent: for the part that sends it; for each part that meets
-//!    the rule's condition on the sender of *m*, if that is whom the answer goes to, or else for every part of whoever it
-//!    goes to; and for each view that meets the rule's condition.
-//! 4. *Answers end.* No message gets, by way of answers, an answer equal to itself.
+//! # Proof sketch
 //!
-//! # Why that is enough
+//! By induction on a run of the whole model: the search found each state (minus its spent
+//! messages), the check covered those messages, and spent messages stay spent.
 //!
-//! By induction over the steps of a run of the whole model: after each, the state without spent messages is one that the
-//! search has found; whatever is spent in it is among the messages asked about; and whatever was spent still is.
+//! * *A step that neither delivers nor drops a spent message.* The reduced state has the same
+//!   process, timers, view and fault budgets, so the search took the same step. The process may
+//!   also hold back spent messages, but a crash drops them, and neither the protocol nor a rule
+//!   sees them (rules get [`Knowledge`], not [`Process`]). By 1, spent messages stay spent.
+//! * *A delivery of a spent message.* By 2 and 3, the delivery only adds spent messages to the
+//!   network or holds them back. By 1, they are still spent when they are released. If the receiver
+//!   must first recover or flush, then by 1 the message is still spent afterwards.
+//! * *The converse.* The whole model can take each step of the reduced model. On a FIFO link, it
+//!   first delivers the spent messages that are ahead in the queue, which is always possible.
+//! * *Quiescence.* By 4, every sequence of deliveries of spent messages is finite. Such deliveries
+//!   therefore cannot prevent quiescence or form a fair infinite run.
 //!
-//! * *A step other than a delivery or a drop of a spent message.* The process, its timers, the view and the budgets are as
-//!   in the state that the search has found, so the same step is there: its outcome is among those looked at, and what it
-//!   sends is among the messages asked about. A process may hold back spent messages besides. No condition sees that (that is
-//!   why it gets [`Knowledge`], not [`Process`]), nor does the protocol's step, and a crash drops them. The step changes one part
-//!   or the view: by 1 what was spent is.
-//! * *A delivery of a spent message.* The rule's conditions are met by the parts and the view of this state, which are among
-//!   those looked at. By 2 nothing but the network or what is held back changes, by 3 only by spent messages. What is held
-//!   back is sent later, or lost, and is then still spent by 1. A receiver that is down, or that first needs a flush, takes no
-//!   input; 1 carries spentness over its recovery or its flush, and then it is asked.
-//! * *The other way round* each step of the reduced model is one of the whole model, at once or, on a FIFO link, after the
-//!   spent messages in front of the one that is delivered. They can be delivered wherever that one can.
-//! * *Rest.* By 4 only finitely many deliveries of spent messages follow each other, so the whole model comes to rest where the
-//!   reduced model is at rest, and no fair run consists of them.
+//! # Limits
 //!
-//! # What is not checked
-//!
-//! * That messages are lost which [`Application::is_lost`] names is an assumption of the model.
-//! * [`Application::withholds`] must not look at the network, nor may a property whose answer is to hold of spent messages.
-//! * A drop in the budget may be wasted on a spent message. The whole model can do less afterwards, never more.
-//! * The conditions of a rule on sender and receiver are looked at one by one, so that the work is parts × messages. Parts
-//!   that never meet are not told from those that do: a violation may be one that no run shows. So a violation
-//!   searches for a [run of the whole model](System::whole).
-//! * In a [quotient](quorate_checker::quotient) numbers mean nothing but their order. What was found are parts of
-//!   representatives, and a spent message is not renamed along with the state that forgets it. So each message is asked about
-//!   with all numbers up to the highest that was met, and with one below the lowest ([`Application::with_other_numbers`]). A
-//!   number between two of a part that are next to each other is not among them.
+//! * [`Application::is_lost`] is an assumption of the model, and is not checked.
+//! * [`Application::withholds`] must not read the network. Nor may a property whose verdict should
+//!   cover spent messages. Neither restriction is checked.
+//! * The whole model may waste a drop on a spent message. That can only disable later steps.
+//! * Senders and receivers are checked separately, so the cost is parts × messages. A violation may
+//!   thus involve parts that never occur together. To confirm a violation, the checker searches for
+//!   a [run of the whole model](System::whole).
+//! * In a [quotient](quorate_checker::quotient), only the order of ballots or terms matters, and a
+//!   removed message is not renumbered with its state. Each message is therefore checked with every
+//!   number from one below the lowest to the highest seen ([`Application::with_other_numbers`]).
+//!   This omits a number that falls between two consecutive numbers of a part.
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol, Release};
@@ -72,9 +68,9 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// How many messages count as spent, with some sender, receiver and view that were found.
+    /// The number of messages that are spent for some sender, receiver and view found.
     pub messages: usize,
-    /// How many parts were found, of all processes.
+    /// The number of distinct process states found.
     pub parts: usize,
     /// How many times a spent message was delivered.
     pub deliveries: usize,
@@ -82,7 +78,7 @@ pub struct Asked<P: Protocol + 'static> {
     pub violation: Option<Violation<P>>,
 }
 
-/// A message that counts as spent, and is not.
+/// A message that a rule wrongly treats as spent.
 #[derive_where(Clone, Debug)]
 pub struct Violation<P: Protocol + 'static> {
     /// The message.
@@ -91,33 +87,33 @@ pub struct Violation<P: Protocol + 'static> {
     pub fault: Fault<P>,
 }
 
-/// Why a message that counts as spent is not.
+/// The reason why a message must not be treated as spent.
 #[derive_where(Clone, Debug)]
 pub enum Fault<P: Protocol + 'static> {
-    /// It is spent for good only until this step of its sender or receiver.
+    /// The message stops being spent after a step of its sender or receiver.
     Revived {
         /// The process before.
         before: Process<P>,
         /// The process afterwards.
         after: Process<P>,
     },
-    /// It is spent for good only until the application asks, or is told, something.
+    /// The message stops being spent after a request or an output changes the view.
     RevivedByView,
-    /// It changes its receiver.
+    /// The message changes its receiver, or has an effect other than a reply.
     Changes {
         /// The receiver, before.
         receiver: Process<P>,
-        /// The effects that the message would have there, and the state that it would lead to, in words.
+        /// Descriptions of the effects and the state change that the delivery would cause.
         consequences: Vec<String>,
     },
-    /// Its receiver answers it, and the answer is not spent.
+    /// The receiver sends a reply that is not spent.
     Answered {
         /// The receiver.
         receiver: Process<P>,
         /// The answer.
         answer: Envelope<P::Message>,
     },
-    /// It is answered, the answer is, and so on for ever.
+    /// The message starts an endless chain of replies.
     Endless,
     /// The receiver's own code panics.
     Panics {
@@ -129,7 +125,7 @@ pub enum Fault<P: Protocol + 'static> {
 }
 
 impl<P: Protocol + 'static> Violation<P> {
-    /// The violation in sentences. Processes have these names.
+    /// Describes the violation. `names` holds the process names, indexed by id.
     pub fn sentences(&self, names: &[String]) -> Vec<String> {
         self.sentences_in(Notation::PLAIN, names)
     }
@@ -187,8 +183,8 @@ impl<P: Protocol + 'static> Violation<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Whether a message can change nothing any more, by one of the application's rules. States that differ in such
-    /// messages only are one.
+    /// Whether one of the application's rules says that the message can no longer have an effect.
+    /// States that differ only in such messages are equivalent.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -203,7 +199,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self
     }
 
-    /// Of the whole model: whether a step leaves spent what is spent, and a delivery of a spent message changes nothing.
+    /// Checks a step of the whole model: spent messages must stay spent, and delivering one must
+    /// have no effect.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,
@@ -252,8 +249,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             && sent.iter().all(|envelope| is_spent(next, envelope))
     }
 
-    /// Asks the protocol about each message that was ever sent and counts as spent. The search that this system was made for
-    /// is over, and has visited every state.
+    /// Checks that spent messages have no effect, by running the protocol on each of them. Call
+    /// this only after an exhaustive search of this system.
     pub fn check_forgetting(&self) -> Asked<P> {
         let inquired = self.on_ids().check_forgetting();
         Asked {

@@ -1,7 +1,7 @@
-//! The claim that what makes a space smaller leaves nothing out, as a claim among the others.
+//! Reports the soundness of each reduction as a property.
 //!
-//! Messages are forgotten that count as spent. That is checked with the protocol's code when a search has visited every
-//! state ([`System::check_forgetting`]). Only if it is not right is a run looked for that shows it, in the whole model.
+//! [`System::check_forgetting`] checks the removal of spent messages after an exhaustive search.
+//! Only if that check fails is the unreduced model searched for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -19,11 +19,11 @@ use crate::ids::tables::Tables;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 
-/// The name of the claim.
+/// The name of the property that removing spent messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
-/// The claim of symmetry reduction about each process by itself.
+/// The name of the property that each step of a process commutes with permutations.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
-/// The kind of both claims, as reports have it.
+/// The kind under which reports list both properties.
 pub const KIND: &str = "reduction";
 
 /// A model in which messages may be forgotten.
@@ -34,13 +34,13 @@ pub trait Forgetful: Model + Sized {
     /// Whether any message counts as spent.
     fn forgets_spent(&self) -> bool;
 
-    /// Asks the protocol whether spent messages change nothing. A search has visited every state.
+    /// Checks that spent messages have no effect. Call this only after an exhaustive search.
     fn check_forgetting(&self) -> Asked<Self::Protocol>;
 
-    /// The whole model, in which nothing spent is forgotten.
+    /// The unreduced model, which keeps spent messages.
     fn whole(self) -> Self;
 
-    /// Of the whole model: that a step leaves spent what is spent, and a delivery of a spent message changes nothing.
+    /// The property of the unreduced model that spent messages stay spent and have no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The names of its processes, by id.
@@ -106,22 +106,22 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
     }
 }
 
-/// The result on the claim.
+/// The result of checking that spent messages have no effect.
 #[derive_where(Debug; M, M::State, M::Action)]
 pub struct Finding<M: Model> {
-    /// Whether it holds; nothing if it is undecided.
+    /// Whether the property holds, or `None` if it is undecided.
     pub holds: Option<bool>,
     /// Whether no message counts as spent anywhere.
     pub is_vacuous: bool,
     /// The violation, in sentences; empty if there is none.
     pub violation: Vec<String>,
-    /// The shortest run of the whole model that shows it, with that model.
+    /// The unreduced model, and its shortest run that shows the violation.
     pub shown: Option<(M, Run<M>)>,
-    /// How long the check took, and the search for a run.
+    /// The duration of the check, including the search for a counterexample.
     pub seconds: f64,
 }
 
-/// Checks the claim, if messages are forgotten, after a search. `whole` makes the whole model.
+/// Checks spent messages after a search, if any are removed. `whole` builds the unreduced model.
 pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
@@ -190,7 +190,7 @@ pub(crate) fn to_first_witness<'a>(options: &Options<'a>) -> Options<'a> {
     }
 }
 
-/// The run that such a search has found, or why there is none.
+/// The counterexample from a search of the unreduced model, or the reason why there is none.
 pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M>, String> {
     let states = exploration.progress.unique;
     let why = match exploration.end {
@@ -202,7 +202,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
     };
     let verdict = exploration.verdicts.pop();
     let witness = verdict.and_then(|verdict| verdict.witness);
-    // A spent message may make the protocol's code panic: then the run to the panic shows it.
+    // If a spent message makes the protocol panic, the run to the panic is the counterexample.
     let panic = exploration.panic.and_then(|panic| panic.run);
     witness.or(panic).ok_or(why)
 }
@@ -210,23 +210,23 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
 /// The results on symmetry reduction.
 #[derive(Debug)]
 pub struct Symmetry {
-    /// The claim that interchangeable processes are.
+    /// The verdict on whether interchangeable processes take the same steps.
     pub claim: PropertyReport,
-    /// The number of states that the visited ones stand for, if it is known.
+    /// The total number of states in the visited orbits, if known.
     pub states: Option<usize>,
-    /// The claims about fair runs, which were left out.
+    /// The names of the liveness properties that were skipped.
     pub left_out: Vec<&'static str>,
     /// The duration of the check.
     pub seconds: f64,
 }
 
-/// Checks the claim of symmetry reduction, if a search has taken states for one.
+/// Checks that symmetry reduction was sound. Returns `None` if the model does not use it.
 pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> Option<Symmetry> {
     let system = model.system();
     let mut found = symmetry(&system.tables, exploration.exhausted(), || {
         system.check_symmetry()
     })?;
-    // A search counts each orbit once, unless the orbits turn out to be wrong. Walks revisit orbits.
+    // A search counts each orbit once, unless the symmetry is unsound. Walks revisit orbits.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)
@@ -264,7 +264,7 @@ pub(crate) fn symmetry(
 }
 
 impl<M: Model> Finding<M> {
-    /// The finding as a report has it. `describe` makes a report of a run of the whole model.
+    /// Converts the finding to a report. `describe` formats a run of the unreduced model.
     pub fn report(&self, describe: impl Fn(&M, &Run<M>) -> RunReport) -> PropertyReport {
         let shown = self.shown.as_ref();
         PropertyReport {

@@ -1,4 +1,10 @@
-//! Quotients in which states that differ only in ballots or terms count as one.
+//! Quotients that identify states which differ only in their ballots or terms.
+//!
+//! * **Claim:** states with the same canonical form have the same futures, so one of them suffices.
+//! * **Condition:** such states have steps to the same classes, with the same fairness classes. The
+//!   properties must not distinguish the states either.
+//! * **Checked:** the property `same_steps` compares the steps during the search, for 1 class in 8.
+//!   It does not compare the properties.
 
 use std::collections::BTreeSet;
 use std::hash::Hash;
@@ -17,7 +23,7 @@ pub use crate::model::numbering::{Faults, Numbering, Numbers};
 use crate::model::{Application, CanonicalForm, System, SystemState};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// The classes of the states that a numbering gives the same canonical form.
+/// The quotient that identifies states with the same canonical form under `numbering`.
 pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     mut system: System<P, A>,
     numbering: &'static dyn Numbering<P, A>,
@@ -105,7 +111,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> NumberCode for Numbered
     }
 }
 
-/// A map from the numbers in states to other numbers. In one system, renumberings that hash alike must renumber alike.
+/// A map from old ballots or terms to new ones. Within one system, renumberings with equal hashes
+/// must be the same map.
 #[derive(Debug)]
 pub struct Renumbering<N> {
     numbers: N,
@@ -113,7 +120,7 @@ pub struct Renumbering<N> {
 }
 
 impl<N: Hash> Renumbering<N> {
-    /// A renumbering by these numbers.
+    /// Wraps `numbers`, which defines the map.
     pub fn new(numbers: N) -> Self {
         let hash = content_hash(&numbers);
         Self { numbers, hash }
@@ -129,7 +136,7 @@ fn recall_numbers(
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// A state under the renaming that `choose` makes of its sorted numbers.
+    /// Renumbers a state. `choose` receives the state's sorted numbers and returns the renaming.
     pub fn renamed(
         &self,
         state: &SystemState<P, A>,
@@ -159,14 +166,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.typed(&ids)
     }
 
-    /// The id of another message on the same link.
+    /// Applies `replace` to a message's payload, and returns the id of the result.
     fn with_message(&self, id: Id, replace: &dyn Fn(&P::Message) -> P::Message) -> Id {
         let envelope = self.envelope(id);
         let (from, to, message) = (envelope.from, envelope.to, replace(&envelope.message));
         self.message_id(Envelope { from, to, message })
     }
 
-    /// The numbers in a process that canonical form replaces. `list` finds them, once for each process: a system has one such form.
+    /// The ballots or terms in a process. The result of `list` is cached by process, so all calls
+    /// on one system must pass the same function.
     pub fn numbers_in_process(
         &self,
         process: InternedProcess<P>,
@@ -176,7 +184,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         recall_numbers(memo, self.id_of_process(process), || list(&process))
     }
 
-    /// The numbers in a message. `list` finds them, once for each message.
+    /// The ballots or terms in a message. The result of `list` is cached by message.
     pub fn numbers_in_message(
         &self,
         envelope: Interned<Envelope<P::Message>>,
@@ -188,8 +196,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// A state with other numbers in the place of its own. `at` returns the renumbering of a process and its outbox. `process` and `message`
-    /// apply a renumbering, and their results are remembered.
+    /// Renumbers a state. `at` returns the renumbering for a process and its outbox. `process` and
+    /// `message` apply a renumbering, and their results are cached.
     pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,

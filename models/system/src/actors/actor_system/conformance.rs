@@ -1,8 +1,8 @@
 //! Lets the id engine search an [`ActorSystem`].
 //!
-//! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state for each. Two
-//! properties compare them during the search. The `ActorModel` takes every distinct step of a process
-//! before the tables store it. In a sample of the states, it also takes every enabled step.
+//! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state per step. Two
+//! properties check that both agree. The `ActorModel` repeats every distinct step of a process
+//! before the tables store it. In a sample of the states, it also repeats every enabled step.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// One state in this many is sampled, by its contents. `checks/titles.txt` has this number too.
 const SAMPLED: u128 = 64;
 
-/// Makes a system stand for `actors`, which holds another copy of it.
+/// Adds the properties that compare a system with `actors`, which wraps a second copy of it.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
@@ -62,7 +62,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         timers
     }
 
-    /// Replaces all that a state holds about one actor.
+    /// Overwrites one actor's state, timers, storage and crash flag with those of `process`.
     fn put(&self, state: &mut State<P, A>, process: InternedProcess<P>) {
         let (at, outputs) = (process.id.index(), Vec::new());
         state.actor_states[at] = Arc::new(MemberState { process, outputs });
@@ -125,7 +125,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 .eq(sent)
     }
 
-    /// The state of the `ActorModel` that a state of another copy of the system stands for.
+    /// Converts a state from another copy of the system to a state of the `ActorModel`.
     fn lifted(&self, state: &SystemState<P, A>) -> State<P, A> {
         let own = self.system.typed(&self.system.ids_of(state));
         let (count, process) = (own.processes.len(), own.processes[0]);

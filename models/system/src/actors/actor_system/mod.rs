@@ -1,4 +1,4 @@
-//! A protocol in Stateright's `ActorModel`, within the bounds of an [`Environment`](crate::Environment).
+//! A protocol in Stateright's `ActorModel`, bounded by an [`Environment`](crate::Environment).
 //!
 //! Each state is mirrored as a `SystemState`, so a property is written once for both frameworks.
 
@@ -50,8 +50,8 @@ pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
 
 /// The application's view and the environment's counters.
 ///
-/// The other parts of the [`SystemState`] mirror the actors and the network, for properties to read.
-/// They do not distinguish states.
+/// The other parts of the [`SystemState`] mirror the actors and the network, for properties to
+/// read. Equality and hashing ignore them.
 #[derive_where(Clone)]
 pub struct History<P: Protocol + 'static, A: Application<P> + 'static>(SystemState<P, A>);
 
@@ -124,7 +124,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         Self { system, actors }
     }
 
-    /// Whether the environment lets a timer fire that the `System` lets fire.
+    /// Whether a timer may fire, given that only process 0 campaigns in some environments.
     fn may_fire(&self, state: &SystemState<P, A>, id: ProcessId, timer: &P::Timer) -> bool {
         id == ProcessId(0)
             || !self.system.environment().has_one_campaigner()
@@ -288,7 +288,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             )
         };
         actions.extend(assumed().filter(is_of_environment));
-        // In the order of the `System`, a run has the same address in both.
+        // Use the order of the `System`, so a run has the same Explorer address in both frameworks.
         actions.sort_by_cached_key(|action| assumed().position(|other| other == *action));
     }
 

@@ -58,7 +58,7 @@ pub fn bound<M: Data>(
     let mut fits = true;
     match network {
         Network::UnorderedDuplicating(set, last_delivered) => {
-            // No actor can observe it, and it would multiply the states by the messages.
+            // No actor can observe the last delivery, and keeping it would multiply the states.
             *last_delivered = None;
             set.retain(|envelope| !is_forgotten(envelope.msg));
         }
@@ -86,7 +86,7 @@ pub fn bound<M: Data>(
     fits
 }
 
-/// A network with these copies, each link's oldest first.
+/// Builds a network from `copies`, which must list each link's messages oldest first.
 pub fn holding<M: Data>(kind: NetworkKind, copies: Vec<Sent<M>>) -> Network<Sent<M>> {
     let envelopes = copies.into_iter().map(addressed);
     match kind {

@@ -1,4 +1,4 @@
-//! The environments and properties that cannot depend on the absence of a message.
+//! Decides whether subsumption applies: nothing may depend on the absence of a message.
 
 use quorate_checker::quotient::SAME_STEPS;
 
@@ -13,7 +13,7 @@ pub struct Declined(pub String);
 /// How a property is evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
-    /// A witness in a state is one in every state that subsumes it, so the search decides it.
+    /// The search decides the property, because a state that subsumes a witness is also a witness.
     Decided(Scope),
     /// An opaque property that is expected to have a witness. The search can only confirm that.
     Witnessed,
@@ -61,7 +61,7 @@ fn method(outline: &Outline) -> Result<Method, Declined> {
         }
         _ if !is_opaque => Ok(Method::Decided(scope)),
         _ if outline.expects_witness() => Ok(Method::Witnessed),
-        // The network is hidden from it, and the search is declined if it looks.
+        // Hide the network from the property. If the property reads it, subsumption is declined.
         Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
         Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
             "'{name}' is a step property without a scope"

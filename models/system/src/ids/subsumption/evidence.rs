@@ -12,11 +12,11 @@ use crate::ids::model::{Class, Kind, Network, Predicate, Subject};
 use crate::ids::state::{State, parts};
 use crate::ids::{Action, Id, IdSystem, Message, Scratch};
 
-/// A property that is evaluated as it is, without a cache.
+/// A property without a scope, which is evaluated without a cache.
 struct Opaque {
     index: usize,
     is_of_steps: bool,
-    /// Whether it has read the network. Until then, it is spared the cost of a whole state.
+    /// Whether the property has read the network. Until it does, states are built without messages.
     reads_network: bool,
 }
 
@@ -24,7 +24,7 @@ pub struct Evidence<'a> {
     subject: &'a dyn Subject,
     judge: Judge<'a>,
     opaque: Vec<Opaque>,
-    /// The check of symmetry.
+    /// The index of the property that checks symmetry.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
     /// The properties with a witness since this was last emptied.
@@ -66,8 +66,8 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Judges a state by the properties with scopes. If `parent` is given, it was judged, and had
-    /// these messages.
+    /// Evaluates the scoped properties on a state. If `parent` is given, it must already have been
+    /// evaluated with these messages.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -107,7 +107,7 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Judges a state by the opaque properties.
+    /// Evaluates the opaque properties on a state.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -130,7 +130,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Judges an action that leads from a state to the tuple `next`.
+    /// Evaluates the step properties on an action that leads to the tuple `next`.
     #[inline]
     pub fn step(
         &mut self,

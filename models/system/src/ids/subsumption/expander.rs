@@ -27,13 +27,13 @@ const COMPARE_EVERY: Number = 1024;
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
-    /// If it follows a step of a process from a state to which [`Steps::close`] adds nothing: that
-    /// process, and how many messages stem from that state.
+    /// The process that just stepped, and the number of leading `messages` inherited from the
+    /// parent state. [`Steps::close`] must have nothing to add to that parent.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// Receives a successor, the actions that lead to it, and whether it is to be kept. One that is not
-/// follows an unnoticed crash, and is only judged.
+/// Receives a successor, the actions that lead to it, and whether to store it. A successor after an
+/// unnoticed crash is checked against the properties, but not stored.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -91,7 +91,7 @@ impl<'a> Expander<'a> {
         expansion
     }
 
-    /// Judges these states, and finds their successors that are not subsumed.
+    /// Evaluates the properties on these states, and finds their successors that are not subsumed.
     pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
@@ -150,8 +150,8 @@ impl<'a> Steps<'a> {
         self.evidence.opaque_state(system, state.0, state.1);
     }
 
-    /// Judges a kept state. With symmetry it may also judge another state of the orbit, so that a
-    /// property which prefers a process gets a witness that no run confirms.
+    /// Evaluates the properties on a stored state and, for a sample, on its permutations. An
+    /// asymmetric property is then exposed by a witness that no run confirms.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -174,7 +174,7 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors that have another tuple.
+    /// Visits the successors whose tuple differs from `tuple`.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -216,8 +216,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Whether the other processes could have taken all their steps before a crash instead of after
-    /// it: it changes no view, and enables no timer.
+    /// Whether a crash leaves the view unchanged and enables no timer. If so, any later step of
+    /// another process could also have happened before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -266,7 +266,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Takes and judges an action. Returns `false`, and no messages, if the tuple stays the same.
+    /// Applies and checks an action. If the tuple is unchanged, returns `false` without writing
+    /// `next.messages`.
     #[inline]
     fn step(
         &mut self,
@@ -277,7 +278,7 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // An action that only sends is a step in the subsumed states that lack its messages.
+        // An action that only sends still changes the subsumed states that lack its messages.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -435,8 +436,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// A measure that mostly grows along a run. States with less are expanded first, so that the
-    /// maximal states of a tuple are usually known before it is expanded.
+    /// A measure that mostly grows along a run. States with lower values are expanded first, so the
+    /// maximal states of a tuple are usually known before the tuple is expanded.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.code.progress(part))

@@ -10,15 +10,15 @@ use crate::ids::model::Subject;
 use crate::ids::state::parts;
 use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 
-/// What a search needs to know about a message.
+/// The cached attributes of a message.
 #[derive(Clone, Copy)]
 pub struct Facts<'a> {
     pub message: Message,
     pub hash: u64,
-    /// Its number among the messages to its receiver, and among those on its link.
+    /// The message's index among those to its receiver. `link_slot` is its index within its link.
     inbox_slot: u32,
     pub link_slot: u32,
-    /// Whether it is removed as soon as it is sent.
+    /// Whether the message is removed as soon as it is sent.
     pub is_lost: bool,
     /// [`crate::Application::is_recorded`].
     pub is_recorded: bool,
@@ -28,10 +28,10 @@ pub struct Facts<'a> {
     forms: &'a [Id],
 }
 
-/// What a delivery does to a process.
+/// The effect of a delivery on the receiver.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Delivery {
-    /// Nothing.
+    /// The delivery has no effect.
     Ignored,
     /// The process only sends messages that are not recorded.
     Answered,
@@ -39,7 +39,7 @@ pub enum Delivery {
     Other,
 }
 
-/// What is known about a message and a state of its receiver.
+/// The cached results for one message and one state of its receiver.
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
@@ -122,7 +122,7 @@ impl<'a> Catalogue<'a> {
         (&mut row[inbox_slot as usize], message)
     }
 
-    /// What a message does to its receiver in a tuple. It does nothing if it cannot be delivered.
+    /// The effect of a message on its receiver in `tuple`. An undeliverable message is `Ignored`.
     #[inline]
     pub fn delivery(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> Delivery {
         let (&mut Cell { delivery, .. }, message) = self.cell(tuple, id);

@@ -1,9 +1,11 @@
-//! A search for safety that skips a state if another has the same tuple and all of its messages.
+//! Subsumption: skips a state if another state has the same tuple and all of its messages. The
+//! *tuple* of a state is its processes, its view, its counters and its recorded messages.
 //!
-//! The *tuple* of a state is its processes, its view, its counters and its recorded messages. On a
-//! set network a delivery removes nothing, so a state can take every step of a state with the same
-//! tuple and fewer messages. Keeping only the maximal states therefore reaches every tuple.
-//! `docs/evidence/reductions.md` has the conditions and the rest of the argument.
+//! * **Claim:** keeping only the maximal states reaches every tuple. On a set network a delivery
+//!   removes nothing, so a state can take every step of a state that it subsumes.
+//! * **Condition:** no step or property depends on the absence of an unrecorded message.
+//!   `docs/evidence/reductions.md` has the details and the rest of the argument.
+//! * **Checked:** by `admission` before the search, and by `probe` during it.
 //!
 //! States are expanded in batches. The threads only read the kept states, and their results are
 //! inserted in the order of the batch, so the results do not depend on the number of threads. Only
@@ -42,7 +44,7 @@ pub enum Mode {
     Exact,
     /// As `Exact`, but the search ends when every property has a witness.
     Confirming,
-    /// The states of a tuple are united if they have the same keys. This adds unreachable states.
+    /// States with the same tuple and merge keys are merged. This adds unreachable states.
     Merging,
 }
 
@@ -65,7 +67,7 @@ pub struct Subsumed<'a> {
 /// their number determines the time that some searches take.
 const TRANSIENT_PER_STATE: usize = 50;
 
-/// What the expansion of some states has produced.
+/// The result of expanding a chunk of states.
 #[derive(Default)]
 struct Expansion {
     candidates: Vec<Candidate>,
@@ -87,11 +89,11 @@ struct Search<'a> {
     result: Subsumed<'a>,
 }
 
-/// Receives the result of the search for safety, while the tables have no step after stabilisation.
+/// Receives the result of the safety search, before any post-stabilisation step enters the tables.
 pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
-/// Visits every tuple of a subject, and looks for witnesses of its first `count` properties. Without
-/// `inspect`, liveness is judged along the way, which finds its violations sooner.
+/// Visits every tuple of a subject, and looks for witnesses of its first `count` properties.
+/// Without `inspect`, liveness is checked during the search, which finds violations sooner.
 ///
 /// # Errors
 ///
@@ -161,15 +163,15 @@ pub fn search<'a>(
         }
     }
     search.monitor.report(progress);
-    // An exact search follows this end, so that the limit does not hide a possible violation.
+    // `Found` triggers an exact search, so the memory limit does not hide a possible violation.
     if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
         search.result.end = End::Found;
     }
     Ok(search.result)
 }
 
-/// Whether a finding about this property ends an exact search. One that leaves the property undecided
-/// ends only the search for that property.
+/// Whether a finding about this property ends an exact search. An inconclusive finding ends the
+/// search only if `stop_at` names the property.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)

@@ -14,7 +14,7 @@ thread_local! {
     static WAS_READ: Cell<Option<bool>> = const { Cell::new(None) };
 }
 
-/// Ends a function that has read a hidden network.
+/// Unwinds out of a function that has read a hidden network.
 pub fn on_read() -> ! {
     assert!(
         WAS_READ.get().is_some(),

@@ -1,4 +1,4 @@
-//! Turns the way to a kept state into a run of the system itself, and shortens that run.
+//! Turns the path to a stored state into a run of the unreduced system, and shortens that run.
 
 use quorate_checker::subsumption::{Antichains, NO_PARENT, Node, Number};
 
@@ -31,8 +31,8 @@ pub fn way(
     Some((initial, state, actions))
 }
 
-/// A run that ends in a witness of a property, which the expansion of a state has met. `None` if
-/// the system has no such run by way of that state.
+/// A run to the witness of `property` that was found while expanding state `number`. `None` if the
+/// system has no such run through that state.
 pub fn witness(
     subject: &dyn Subject,
     kept: &Antichains,
@@ -42,7 +42,7 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // An action that keeps the tuple has no successor.
+    // `successors` omits the actions that leave the tuple unchanged, so try those too.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))
@@ -74,7 +74,7 @@ pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRu
     }
 }
 
-/// Each successor after the steps that only add messages, with all actions that lead to it.
+/// The successors, closed under steps that only add messages, each with the actions that reach it.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,
@@ -103,7 +103,7 @@ fn is_node(steps: &mut Steps<'_>, system: &IdSystem<'_>, state: &Split, node: No
     candidate.key == node.key && images.any(|(summary, _)| summary.hash == node.hash)
 }
 
-/// Takes those of the actions that are steps of the system, up to the first witness of a property.
+/// Replays `actions` up to the first witness of `property`, skipping those that cannot be taken.
 fn to_witness(
     subject: &dyn Subject,
     property: usize,

@@ -1,4 +1,4 @@
-//! Asks the code whether interchangeable processes are: each step that a search has worked out is compared with that of another process in its place.
+//! Checks symmetry by repeating each step of the search under every permutation.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -20,7 +20,7 @@ where
     P: Permutable + 'static,
     A: Application<P, View: Permute> + 'static,
 {
-    /// The first difference between interchangeable processes, in sentences; none if there is no difference.
+    /// Describes the first asymmetry found. The result is empty if there is none.
     pub(super) fn differences(&self) -> Vec<String> {
         let (processes, views) = (self.tables.all_processes(), self.tables.all_views());
         let of_processes = || {
@@ -79,7 +79,7 @@ where
         Ok(())
     }
 
-    /// Compares a step of a process with that of `other`, which is the process under the permutation of number `at`.
+    /// Compares a step of a process with the step of `other`, its image under permutation `at`.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -128,7 +128,7 @@ where
         let mut expected: Vec<Envelope<P::Message>> = expected
             .map(|message| self.envelope(*message).permuted(to))
             .collect();
-        // Nothing tells in which order messages were sent on different links.
+        // The order of sends on different links is not observable.
         sent.sort_by_key(Envelope::link);
         expected.sort_by_key(Envelope::link);
         if sent != expected {
@@ -153,7 +153,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Compares the application's requests, and what it remembers, with those under other permutations.
+    /// Checks that a view's requests and updates commute with every permutation.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

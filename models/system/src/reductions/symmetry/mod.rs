@@ -5,10 +5,10 @@
 //! * **Claim:** one state of each orbit suffices.
 //! * **Condition:** the protocol, the application and the properties commute with each permutation.
 //!   [`Permute`] cannot see arithmetic on ids or their order, so the code may break this.
-//! * **Check:** after the search, `differences` repeats each step of a process and of the application
-//!   under every permutation. During the search, [`SAME_STEPS`] compares the state properties on all
-//!   states of the first orbits, and on two states of each later one. For one orbit in eight, it also
-//!   compares the transitions.
+//! * **Checked:** after the search, `differences` repeats each step of a process and of the
+//!   application under every permutation. During the search, [`SAME_STEPS`] compares the state
+//!   properties on all states of the first orbits, and on two states of each later one. For one
+//!   orbit in eight, it also compares the transitions.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -27,7 +27,7 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// The full search compares the properties on every image of a state, up to this many images in all.
+/// The full search compares the properties on every image of a state, up to this total of images.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).
@@ -54,9 +54,11 @@ impl<P> Permutable for P where
 {
 }
 
-/// The classes of a model's states that differ only in which of these processes is which, and the claims about states and steps. Claims about fair
-/// runs are left out: in an orbit, a process that is treated unfairly cannot be told from the others. A system that [settles](crate::settle) keeps
-/// them, because its search allows for that. Check it with [`explore`](crate::explore) or on the command line.
+/// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the result
+/// with [`explore`](crate::explore) or on the command line.
+///
+/// Liveness properties are dropped, because an orbit does not identify which process is starved. A
+/// system that [settles](crate::settle) keeps them, because its search accounts for permutations.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,
@@ -97,7 +99,7 @@ where
         SAME_STEPS,
         Condition::Always(scoped!(
             |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
-                // A search asks this once of each orbit.
+                // A search evaluates this predicate once per orbit.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
                     && agrees_with_images(orbits, state.canonical(), &claims)
@@ -145,20 +147,20 @@ where
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// The number of states that the orbits stand for which a search has visited; none if it does not take states for one.
+    /// The total number of states in the visited orbits, or `None` without symmetry reduction.
     pub fn states_in_orbits(&self) -> Option<usize> {
         let symmetry = self.tables.symmetry.as_ref()?;
         Some(symmetry.states.load(Relaxed))
     }
 
-    /// The names of the claims about fair runs that were left out, because states are taken for one.
+    /// The names of the liveness properties that symmetry reduction dropped.
     pub fn left_out(&self) -> &[&'static str] {
         let symmetry = self.tables.symmetry.as_ref();
         symmetry.map_or(&[], |symmetry| &symmetry.left_out)
     }
 
-    /// The first difference between interchangeable processes, in sentences; none if there is no difference. `None` if no processes are taken for
-    /// interchangeable. The search that this system was made for is over, and has visited every orbit.
+    /// Describes the first asymmetry found; the list is empty if there is none. Returns `None`
+    /// without symmetry reduction. Call this only after an exhaustive search of this system.
     pub fn check_symmetry(&self) -> Option<Vec<String>> {
         Some((self.permuting.as_ref()?.differences)(self))
     }
@@ -182,7 +184,7 @@ where
         }
     }
 
-    /// Another state of the same orbit. If there is none, the same.
+    /// Another state of the same orbit, or `state` itself if there is no other.
     fn another(&self, state: &SystemState<P, A>) -> SystemState<P, A> {
         self.typed(&self.on_ids().another(&self.ids_of(state)))
     }
@@ -194,8 +196,8 @@ where
     }
 }
 
-/// Messages that wait one behind the other for a disk are put in the order of their receivers: no network keeps the order of messages to different
-/// processes, and a broadcast follows the ids.
+/// Permutes a process, and sorts consecutive held-back messages by receiver, as a broadcast does.
+/// Sorting is sound because no network preserves the order of messages to different receivers.
 fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Process<P> {
     let receiver = |release: &Release<P>| match release {
         Release::Send { to, .. } => Some(*to),

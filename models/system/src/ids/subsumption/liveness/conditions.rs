@@ -1,4 +1,4 @@
-//! The conditions on the steps before the first timeout, which the search from tuples does not take.
+//! Checks the steps between stabilisation and the first timeout, which the liveness search skips.
 
 use foldhash::HashSet;
 use itertools::Itertools;
@@ -17,8 +17,8 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
     numbers.map(|number| kept.state(number))
 }
 
-/// A delivery or a flush that may cause itself forever, if the messages in flight at stabilisation
-/// are not sure to be used up. The check of spent messages covers the answers to those.
+/// Finds a delivery or a flush that may cause itself forever, so that the network never drains
+/// after stabilisation. Replies to spent messages are covered by the check of spent messages.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -62,7 +62,7 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
             }
         }
     }
-    // A flush is a message to oneself, which the step that leaves a record pending sends.
+    // Model a flush as a message that a process sends to itself when it leaves a record pending.
     let messages = tables.messages.count();
     let reactions = steps.into_iter().map(|(states, received, sent)| {
         let after = tables.process(states[1]);
@@ -84,7 +84,7 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// What the triggers do in the steps before the first timeout after stabilisation.
+/// Collects the goals that become due or are dropped before the first timeout after stabilisation.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -109,7 +109,7 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // The search keeps no state in which a crash is unnoticed, so each is made here.
+    // The search stores no states after unnoticed crashes, so they are rebuilt here.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

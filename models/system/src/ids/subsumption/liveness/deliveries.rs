@@ -13,9 +13,9 @@ use crate::ids::judge::{all_but_network, whole_key};
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
-/// So many deliveries and flushes without a timeout suggest that they never end.
+/// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
 const DELIVERIES_MAX: usize = 500;
-/// With more states than this, the next exchange begins without those of earlier ones.
+/// If the cache of ends has more states than this, it is cleared before the next exchange.
 const REMEMBERED_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
@@ -40,15 +40,15 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and what the runs to it say about the goals: see [`Goals::joined`]. A bit is set
-/// if it is for some run.
+/// A quiescent state, and the goals that are due on the way to it (see [`Goals::joined`]). The mask
+/// is the union over all runs to the state.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes are stepped. These are the marks of the previous state.
+    /// All processes are stepped. Holds the marks of the previous state.
     Whole(Marks),
-    /// See [`Deliveries::ends_by_parts`]. These processes are taken for unchanging.
+    /// See [`Deliveries::ends_by_parts`]. Holds the processes that are assumed not to change.
     Part(ProcessSet),
 }
 
@@ -70,7 +70,7 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the cases of a property count as one.
+    /// Whether the search uses symmetry, which merges the cases of each property.
     pub is_symmetric: bool,
     /// Whether the search is symmetric, and a goal has told interchangeable processes apart.
     pub has_seen_asymmetry: bool,
@@ -80,16 +80,16 @@ pub struct Deliveries<'a> {
     /// The indexes of the invariants that the visited states violate, until the runner takes them.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// For a state, the list of its ends. Each has three words: the id of its state as a list, and
-    /// the two halves of its mask.
+    /// Maps a state to the list of quiescent states that it leads to. Each entry has three words:
+    /// the id of the interned state, and the two halves of its mask.
     ends: HashMap<Key, Id>,
-    /// The results of [`Self::search_part`], which recur most.
+    /// Caches [`Self::search_part`], whose calls repeat most often.
     parts: Cache<(Id, Option<ProcessId>)>,
     /// The states since the last timeout, and the actions that led to them.
     way: Vec<(Key, Action)>,
     /// Buffers that are not in use.
     spare: Vec<Vec<Action>>,
-    /// The next argument of the [`Limit`].
+    /// The number of states visited since the last call of the [`Limit`].
     uncounted: usize,
 }
 
@@ -141,8 +141,8 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// The ends of `next`, to which an action leads from a quiescent state with these marks. Their
-    /// order does not depend on ids.
+    /// The quiescent states that `next` leads to, in an order that does not depend on ids. `next`
+    /// is the result of `action` in a quiescent state with these `marks`.
     pub fn ends(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -153,7 +153,7 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // If every goal is due already, the states on the way say nothing more.
+        // If every goal is already due, the intermediate states cannot change the result.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -179,14 +179,14 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Steps only the processes that take part, so that the result serves all states of the others.
+    /// Steps only the participants (`inside`), so the result is reusable for any state of the rest.
     ///
-    /// * A process outside gets its messages last. That is a real order, and it stands for all orders
-    ///   if the process sends nothing, and its messages are equal or leave it as it is.
-    /// * A process inside that no message changes gets each at once, because its answers can still be
-    ///   delayed.
+    /// * A non-participant receives its messages last. This valid order represents all orders if
+    ///   the process sends nothing, and its messages are identical or do not change it.
+    /// * A participant that no message changes receives each message immediately. No order is lost,
+    ///   because its replies can still be delayed.
     ///
-    /// Each process begins outside, and moves on when the search shows that it must.
+    /// A process becomes a participant only when it violates the first condition.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -243,8 +243,8 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// The ends of the processes inside, with the messages to the others still in flight. Or else a
-    /// process that changes although it was taken for unchanging. `None` if there is trouble.
+    /// The quiescent states of the `inside` processes, with messages to the others still in flight.
+    /// If a process in `unchanging` changes, returns that process instead. `None` on any `Trouble`.
     fn search_part(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -278,7 +278,7 @@ impl<'a> Deliveries<'a> {
         })
     }
 
-    /// The list of the ends of `state`, to which an action leads.
+    /// The id of the list of quiescent states that `state` leads to. `action` produced `state`.
     fn search(
         &mut self,
         context @ (system, _): Context<'_>,

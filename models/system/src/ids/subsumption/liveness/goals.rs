@@ -1,4 +1,4 @@
-//! The liveness properties of a subject as bits: one for each case of each.
+//! Represents liveness properties as bit masks, with one bit for each case of each property.
 
 use quorate::protocol::Permutation;
 use quorate_checker::stepper::Plane;
@@ -10,29 +10,29 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, News};
 
-/// In a larger group, the goals are compared only under the exchanges of two processes.
+/// With more permutations than this, goals are compared only under swaps of two processes.
 const PERMUTATIONS_MAX: usize = 6;
 
-/// What a state says about each bit.
+/// The goals and triggers that hold in a state.
 #[derive(Clone, Copy, Default)]
 pub struct Marks {
     pub reached: Mask,
-    /// Always true of a property without a trigger.
+    /// The bit of a property without a trigger is always set.
     pub triggered: Mask,
 }
 
 impl Marks {
-    /// The goals that are owed.
+    /// The goals that are triggered but not reached.
     pub fn due(self) -> Mask {
         self.triggered & !self.reached
     }
 }
 
-/// What the marks of some states and steps have shown.
+/// A summary of the marks of the visited states and steps.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
-    /// The bits that a step has made no longer due, without reaching their goal.
+    /// The goals whose trigger became false before they were reached.
     pub dropped: Mask,
 }
 
@@ -57,12 +57,13 @@ pub struct Goals<'a> {
     /// The index of each property, and its bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// Without a trigger, the goal stands in its place.
+    /// A property without a trigger has its goal here as a placeholder.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of *eventually always*. A cycle violates any other only if it is due in all states.
+    /// The bits of *eventually always* properties. A cycle violates any other property only if its
+    /// goal is due in every state of the cycle.
     pub lasting: Mask,
-    /// If nothing reads them: the views, by stage, and the down processes that stand for all others.
+    /// Placeholders for the view (by stage) and for crashed processes, if nothing reads them.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -134,7 +135,7 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// Whether a permutation of a state with these marks has others, apart from the order of cases.
+    /// Whether permuting `state` changes its `marks`, other than by reordering cases.
     pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -159,19 +160,19 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// The first bit of each property that has any of these bits. A permutation exchanges cases.
+    /// Collapses each property's bits into its first bit, because permutations reorder the cases.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// What a run says about each bit, given what its first and its second part say.
+    /// Combines the due goals of consecutive run segments: OR for `lasting` bits, otherwise AND.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
     }
 
-    /// Whether a step's outputs can concern the new client, in an exchange that begins in this state.
+    /// Whether `outputs` can affect the new client, in an exchange that begins in `state`.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
@@ -181,7 +182,7 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Removes from a stable state what no goal and no step can read.
+    /// Clears the parts of a stable state that no goal and no step can read.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -14,18 +14,18 @@ use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
 
-/// A run with so many timeouts and no repeated state suggests that the graph is infinite. The
+/// A run with this many timeouts and no repeated state suggests that the graph is infinite. The
 /// number rises with the memory limit.
 pub const TIMEOUTS_MAX: usize = 1000;
-/// Beyond this depth, only a few states are expanded at a time, so that such a run is found soon.
+/// Beyond this depth, batches are small, so that the search reaches `TIMEOUTS_MAX` quickly.
 const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// `None` stands for the states in the middle of an exchange, if they say more than its two ends.
+    /// `None` represents the intermediate states of an exchange, if they affect the due goals.
     place: Option<Place>,
     due: Mask,
-    /// The quiescent state from which it was found, and the number of exchanges from its start.
+    /// The quiescent state from which this vertex was found. `depth` counts exchanges from a start.
     parent: Option<Node>,
     depth: u16,
     edges: Range<usize>,
@@ -45,7 +45,7 @@ pub struct Graph {
     places: HashMap<Place, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
-    /// By the index of an invariant: the first state that violates it, or has an exchange that does.
+    /// For each violated invariant, the first state that violates it or whose exchange does.
     pub violations: BTreeMap<usize, Node>,
 }
 
@@ -55,7 +55,7 @@ impl Graph {
         self.places.len()
     }
 
-    /// The words of a quiescent state, as a list.
+    /// The id of a node's interned state, or `None` for an intermediate node.
     pub fn state(&self, node: Node) -> Option<Id> {
         self.vertices[node as usize].place.map(|it| it.state)
     }
@@ -102,8 +102,8 @@ impl Graph {
         })
     }
 
-    /// Adds all that the new nodes lead to. `limit` receives the number of quiescent states, and
-    /// the number of transient states that it has not yet been told about.
+    /// Adds every node that is reachable from the new nodes. `limit` receives the number of
+    /// quiescent states, and the number of transient states since its last call.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

@@ -3,7 +3,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | `goals` | evaluates the properties |
-//! | `runner`, on `deliveries` and `turns` | finds the starts of a tuple, and the exchanges between quiescent states |
+//! | `runner`, `deliveries`, `turns` | find start states, and exchanges between quiescent states |
 //! | `graph` | collects them, on all threads, for [`SynchronousSearch`] |
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
@@ -14,8 +14,8 @@
 //! If all goals concern only the running processes, the search omits the view and the processes
 //! that stay down. It then steps only the processes that take part in an exchange of messages.
 //!
-//! With symmetry, the search begins on canonical states. That graph has more runs than the system, so
-//! it can only prove a property. At its first finding, the search goes on without symmetry.
+//! With symmetry, the search begins on canonical states. That graph has more runs than the system,
+//! so it can only prove a property. After its first finding, the search continues without symmetry.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +48,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// A run that never repeats a state is shown with so many timeouts, or so many deliveries.
+/// The numbers of timeouts and of deliveries to show of a run that never repeats a state.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -74,27 +74,26 @@ pub enum Finding {
 pub struct Liveness<'a> {
     goals: Goals<'a>,
     is_symmetric: bool,
-    /// Whether every kept state is reachable.
+    /// Whether every stored state is reachable, so that findings can be replayed.
     replays: bool,
     timeouts_max: u16,
     runners: Vec<Runner<'a>>,
     graph: Graph,
     search: SynchronousSearch,
-    /// The first kept state whose starts are not yet judged.
+    /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// By bit: the waits from the starts that the symmetric search has judged.
+    /// The longest wait for each goal bit, including the waits found before symmetry was dropped.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// By position in [`Goals::properties`].
     findings: Vec<Option<Finding>>,
-    /// By index: the invariants that are violated after stabilisation, with a run if one confirms it.
+    /// The invariants violated after stabilisation, by index, each with a confirming run if any.
     pub violations: BTreeMap<usize, Option<IdRun>>,
     /// The indexes of the invariants that were evaluated from every tuple.
     pub evaluated: Vec<usize>,
 }
 
-/// Whether a permutation of the processes turns each run after stabilisation into another, apart from
-/// the order of campaigns.
+/// Whether the runs after stabilisation are closed under permutation, ignoring campaign order.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -165,9 +164,9 @@ impl<'a> Liveness<'a> {
         self.goals.blanks.is_some()
     }
 
-    /// Judges the starts of the states that were kept since the last call, until `is_enough` accepts
-    /// a result of [`Self::found`]. Returns why it stopped early. An
-    /// invariant that has one of the `witnesses` is already violated before stabilisation.
+    /// Checks liveness from the states stored since the last call, until `is_enough` accepts a
+    /// result of [`Self::found`]. Returns the reason if it stops early. Invariants with an entry in
+    /// `witnesses` are ignored, because they are already violated before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -232,7 +231,7 @@ impl<'a> Liveness<'a> {
         self.search = SynchronousSearch::new(self.goals.count(), !self.goals.lasting);
     }
 
-    /// Takes over what the runners and the search have seen.
+    /// Merges the results of the runners and the search into `seen` and `waits`.
     fn collect(&mut self) {
         self.runners.iter().for_each(|it| self.seen.add(it.seen()));
         for (wait, found) in self.waits.iter_mut().zip(&self.search.found.properties) {
@@ -314,8 +313,8 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Checks the conditions, once the starts of every tuple are judged. Every property then has a
-    /// finding.
+    /// Checks the side conditions after liveness was searched from every tuple. Afterwards, every
+    /// property has a finding.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
@@ -351,8 +350,8 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Why the messages in flight at stabilisation may never be used up. The fewer steps the tables
-    /// have besides those of the kept states, the more precise this is.
+    /// Explains why the network may never drain after stabilisation, if so. Steps in the tables
+    /// that do not come from stored states make this check less precise.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -1,4 +1,4 @@
-//! Turns a way through the graph into one run of the system: the faults, stabilisation, and the rest.
+//! Turns a path in the graph into a run of the system, including the faults before stabilisation.
 
 use std::collections::VecDeque;
 
@@ -14,13 +14,13 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The view may change in the first turns of a cycle, if the search has ignored it.
+/// How often a replay may repeat a cycle. A view that the search ignored may change at first.
 const TURNS_MAX: usize = 8;
 
 /// The most states of one exchange in which a replay looks for a violation.
 const LEAP_STATES_MAX: usize = 1 << 20;
 
-/// A run in the making.
+/// A run under construction.
 pub struct Replay<'a> {
     goals: &'a Goals<'a>,
     system: IdSystem<'a>,
@@ -29,7 +29,7 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// A short run that stabilises in `target`, which is a start of a kept state.
+    /// A short run that stabilises in `target`, a start state derived from stored state `number`.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -98,7 +98,7 @@ impl<'a> Replay<'a> {
         enabled.filter_map(move |action| Some((action, after(action)?)))
     }
 
-    /// Takes an action if it is a step.
+    /// Appends an action, or returns `None` if it is disabled or has no next state.
     pub fn take(&mut self, action: Action) -> Option<()> {
         self.system
             .enabled(self.last())
@@ -110,7 +110,7 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Exchanges to a quiescent state, by this class if one is given. If it can, it keeps `bit` due.
+    /// Appends an exchange to `target`, of class `wanted` if given. Keeps `bit` due if possible.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -146,7 +146,7 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Goes on to the nearest state within one exchange that violates the invariant with this index.
+    /// Extends the run to the nearest state within one exchange that violates invariant `index`.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -207,7 +207,7 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the steps that change only what the search forgets, because fairness demands them.
+    /// Takes the steps that change only data that the search ignores, as fairness requires.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -222,7 +222,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Takes turns until one ends where any began. Returns the number of steps before that cycle.
+    /// Calls `turn` until its start state recurs. Returns the number of steps before the cycle.
     fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
         for _ in 0..TURNS_MAX {
@@ -238,8 +238,8 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Repeats these deliveries and flushes, with all others that they would put off forever. Returns
-    /// the number of steps before the cycle, or `None` if the others end it.
+    /// Repeats `cycle`, adding the deliveries and flushes that it would starve. Returns the number
+    /// of steps before the cycle, or `None` if the added actions break the cycle.
     pub fn repeat_fairly(&mut self, cycle: &[Action]) -> Option<usize> {
         self.repeat(|replay| {
             let mut waiting = replay.system.enabled(replay.last());
@@ -247,7 +247,7 @@ impl<'a> Replay<'a> {
                 let enabled = replay.system.enabled(replay.last());
                 enabled.contains(action).then_some(())?;
                 waiting.retain(|it| it != action && enabled.contains(it));
-                // It may change nothing.
+                // Ignore the result, because the action may leave the state unchanged.
                 replay.take(*action);
             }
             waiting.into_iter().for_each(|it| _ = replay.take(it));

@@ -1,4 +1,4 @@
-//! One thread's work: the starts of tuples, and the steps from one quiescent state to the next.
+//! Computes the states in which a tuple stabilises (its *starts*), and the exchanges that follow.
 
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
@@ -15,7 +15,7 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 /// A quiescent state.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Place {
-    /// The id of its words as a list.
+    /// The id of the state, interned as a list.
     pub state: Id,
     pub round: Round,
     pub due: Mask,
@@ -64,8 +64,8 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
     (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
 }
 
-/// The state after [`stabilisation`], if that is quiescent. Any other is followed by flushes, which are
-/// also steps before stabilisation.
+/// The state after [`stabilisation`], or `None` if it is not quiescent. Skipping such a state is
+/// safe, because its pending flushes can also happen before stabilisation.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -79,7 +79,7 @@ pub fn start(
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.blanks {
-        // This is what the actions and forgetting do, at a fraction of the cost.
+        // A fast path with the same result as applying the actions and then `forget`.
         Some((_, blanks)) if system.down(&state).without(down).is_empty() => {
             (down.iter()).for_each(|id| parts_mut(&mut state).0[id.index()] = blanks[id.index()]);
             Counters::update(&mut state, |it| (it.stable, it.cut) = (true, 0));
@@ -95,8 +95,8 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// A symmetric runner finds canonical states and their [`Round`]s. Any other steps the system as
-    /// it is, from each permutation of a tuple.
+    /// A symmetric runner finds canonical states and their [`Round`]s. Otherwise, the runner steps
+    /// the unreduced system from each permutation of a tuple.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -123,7 +123,7 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// The starts of a tuple. It may leave out those that it has returned before.
+    /// The states in which a tuple can stabilise. States returned earlier may be omitted.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -168,7 +168,7 @@ impl Steps<'_> {
         is_new
     }
 
-    /// The place of a quiescent state, and whether it is permuted.
+    /// Interns a quiescent state. Also returns whether canonicalisation permuted it.
     fn place(&mut self, system: &IdSystem<'_>, state: &[Id], mut round: Round) -> (Place, bool) {
         let (mut state, mut at) = (State::from_slice(state), 0);
         if self.deliveries.is_symmetric {
@@ -214,7 +214,7 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // Only some campaign is sure to happen, because any one may be passed over.
+                // All campaigns share one fairness class, because any process may be skipped.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

@@ -9,7 +9,7 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Round {
     campaigned: ProcessSet,
-    /// Those that could not campaign when another did. They may or may not have been passed over.
+    /// The processes that could not campaign when another did. Their turn may have been skipped.
     excused: ProcessSet,
 }
 
