@@ -1,13 +1,13 @@
-//! Where Stateright's `ActorModel` exposes each mutant.
+//! The instances in which Stateright's `ActorModel` exposes each mutant.
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// A mutant that an `ActorModel` does not look for in the mutant's own instance with an atomic disk.
+/// An exception to the default, which checks a mutant in its own instance with an atomic disk.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// Another instance exposes the mutant. Its own is unbounded or large, or exposes it only by the
-    /// check of obsolete messages.
+    /// The mutant needs another instance. Its own instance is unbounded, is too large, or exposes
+    /// the bug only through the check of obsolete messages.
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -10,7 +10,7 @@ use crate::presentation::Bounds;
 /// The value of the parameter `framework` in the reports of these instances.
 const FRAMEWORK: &str = "actors";
 
-/// The instance of the family with this name, if it has one.
+/// The actor instance of the named family, if there is one.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()
@@ -31,7 +31,7 @@ pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     })
 }
 
-/// The bounds of the instance with these parameters, if it is one of these.
+/// The bounds for these parameters, or `None` if they do not describe an actor instance.
 pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     if parameters["framework"] != FRAMEWORK {
         return None;
@@ -56,7 +56,7 @@ pub(crate) fn bounds(parameters: &Value) -> Option<Bounds> {
     Some(Bounds { brief, full })
 }
 
-/// The line of the summary for a property of such an instance.
+/// The summary line for a property of an actor instance.
 pub(crate) fn headline(property: &'static str) -> Headline {
     Headline::holds_in(property, INSTANCE, "ActorModel")
 }

@@ -22,7 +22,7 @@ use crate::sketches::entry::SketchesEntry;
 use crate::three_phase_commit::entry::ThreePhaseCommitEntry;
 use crate::two_phase_commit::entry::TwoPhaseCommitEntry;
 
-/// All models. A static, so that all their code is compiled here, and not again in each crate that names them.
+/// All models. This is a static so that their code is compiled only here, not in dependent crates.
 pub static MODELS: &[&dyn Entry] = &[
     &Declared::<TwoPhaseCommitEntry>::ENTRY,
     &Declared::<PaxosEntry>::ENTRY,
@@ -47,7 +47,7 @@ pub static MODELS: &[&dyn Entry] = &[
 ///
 /// # Errors
 ///
-/// If there is none.
+/// If no model has this name.
 pub fn model(name: &str) -> Result<&'static dyn Entry, UsageError> {
     find(MODELS, name)
 }

@@ -1,5 +1,5 @@
-//! A model is declared once, in its `entry.rs`. The catalogue's [`Family`] and the released one both
-//! follow from that [`Declaration`].
+//! A model is declared once, in its `entry.rs`. The catalogue's [`Family`] and the released one
+//! both follow from that [`Declaration`].
 
 use std::marker::PhantomData;
 
@@ -26,7 +26,7 @@ pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declarat
 /// A model, or why the parameters do not allow the requested mutant.
 pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
 
-/// The faults that all models share, and the `features.txt` beside the file that calls this.
+/// Combines the faults that all models share with the `features.txt` next to the calling file.
 macro_rules! features {
     () => {
         concat!(
@@ -40,7 +40,7 @@ pub(crate) use features;
 /// Everything that the command line and the Explorer know about a model. [`Family`] describes the
 /// items that have no comment here.
 pub(crate) trait Declaration: Sized + Sync + 'static {
-    /// The released struct of parameters, which cannot gain a field.
+    /// The public parameter struct. Adding a field to it would be a breaking change.
     type Parameters: Args + Clone + Serialize + 'static;
     /// The parameters that were added later.
     type Added: Args + Clone + Default + PartialEq + Serialize + 'static;
@@ -52,7 +52,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// The combinations and the swarm without the added flags, if they use any.
+    /// Replacements for the combinations and the swarm that use none of the added flags.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// The mutants that `--framework actor-model` does not find in their own instances. `None` if
@@ -61,7 +61,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;
 
-    /// The model with valid parameters, and with one of [`Self::mutants`] if that is named.
+    /// Builds the model from valid parameters, optionally with one of [`Self::mutants`].
     fn model(parameters: All<Self>, mutant: Option<&str>) -> Built;
 
     fn mutants() -> Vec<MutantSummary>;

@@ -1,4 +1,4 @@
-//! What the entries of all models share. [`quorate_system::entry`] is re-exported here.
+//! Helpers for the catalogue entries of all models. Re-exports [`quorate_system::entry`].
 
 use quorate::protocol::Protocol;
 use quorate_checker::entry::{MutantSummary, UsageError};
@@ -8,7 +8,7 @@ use crate::framework::Framework;
 use crate::mutant::{Mutant, Mutated};
 use crate::system::Environment;
 
-/// The mutants, for lists.
+/// Summarises the mutants for listings.
 pub fn summaries<R: Copy, P: Protocol>(
     model: &'static str,
     mutants: &[Mutant<R, P>],
@@ -17,7 +17,7 @@ pub fn summaries<R: Copy, P: Protocol>(
     mutants.map(|mutant| mutant.summary(model)).collect()
 }
 
-/// The mutant of this name, which is one of the mutants.
+/// Looks up a mutant by name. The name must be in the list.
 ///
 /// # Errors
 ///
@@ -38,8 +38,8 @@ pub(crate) fn find<R: Copy, P: Protocol>(
     found.expect("it is one of the mutants")
 }
 
-/// Makes the protocol that `protocol` makes by these rules, or by the published ones if there are none: as it is, or with the bug of the
-/// mutant of this name, which is one of the mutants.
+/// Returns a constructor for the named mutant, or for the correct protocol if `name` is `None`. The
+/// name must be in `mutants`. `protocol` must use the published rules when given `None`.
 pub fn right_or_wrong<R, P>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],

@@ -1,4 +1,4 @@
-//! The hand-picked instances of a model, which are read once.
+//! The named instances of a model, which are parsed once.
 
 use std::sync::OnceLock;
 
@@ -29,7 +29,7 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         Self::by(text, read_instances)
     }
 
-    /// The instances that a function makes of a text.
+    /// The instances that `read` parses from `text`.
     pub const fn by(text: &'static str, read: fn(&'static str) -> List<Extended<P, A>>) -> Self {
         Self {
             text,
@@ -47,7 +47,7 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that a released program can check: with its parameters and the full search.
+    /// The instances that need only the released parameters and the full search.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());
@@ -61,14 +61,14 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         self.released.get_or_init(select).clone()
     }
 
-    /// Whether this is one of these instances, but no released program can check it.
+    /// Whether the named instance exists but is unavailable through the released API.
     pub fn is_unreleased(&self, name: &str) -> bool {
         self.all().iter().any(|it| it.name == name)
             && self.released().iter().all(|it| it.name != name)
     }
 }
 
-/// An instance with another type of parameters.
+/// Converts an instance's parameters to another type.
 pub(crate) fn map<P, Q>(instance: Instance<P>, change: fn(P) -> Q) -> Instance<Q> {
     Instance {
         name: instance.name,

@@ -1,11 +1,11 @@
-//! Models of slow links, on which a receiver is stepped with a message's keep-alive while it arrives.
+//! Models slow links, on which a process receives keep-alives while a long message is arriving.
 //!
-//! The keep-alive travels as a message of its own. It may therefore also arrive late, repeatedly, or
-//! instead of its message, as it does at a follower whose disk is nearly full.
+//! The keep-alive travels as a message of its own. It may therefore also arrive late, repeatedly,
+//! or instead of its message, as it does at a follower whose disk is nearly full.
 
 use quorate::protocol::{Effect, Protocol};
 
-/// Sends its keep-alive ahead of each message that has one.
+/// Sends a keep-alive before each message that has one.
 pub(crate) fn announce<P: Protocol>(
     effects: Vec<Effect<P>>,
     keep_alive: fn(&P::Message) -> Option<P::Message>,

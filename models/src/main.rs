@@ -19,8 +19,9 @@ fn name() -> &'static str {
     }
 }
 
-/// glibc reserves 64 MiB of address space for each thread's arena. Under `ulimit -v`, that can leave
-/// too little to start a thread, so the program restarts with one arena for each GiB of the limit.
+/// glibc reserves 64 MiB of address space for each thread's arena. Under `ulimit -v`, that can
+/// leave too little to start a thread, so the program restarts with one arena for each GiB of the
+/// limit.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 fn limit_arenas() {
     use std::os::unix::process::CommandExt;

@@ -1,4 +1,4 @@
-//! The museum: bugs that public implementations of Raft and Paxos have had, each as a mutant that the checker finds.
+//! The museum: bugs of public Raft and Paxos implementations, reproduced as mutants.
 
 use std::path::PathBuf;
 
@@ -11,14 +11,14 @@ use serde::Serialize;
 
 use crate::catalogue::model;
 
-/// A bug that a public implementation of Raft or Paxos had, or Quorate itself.
+/// A past bug of a public Raft or Paxos implementation, or of Quorate itself.
 #[derive(Clone, Copy, Debug)]
 pub struct Exhibit {
     /// The mutant that has the bug.
     pub mutant: &'static str,
     /// The model of that mutant.
     pub model: &'static str,
-    /// The reports: repositories, each with the number of an issue or a pull request. The first report describes the bug best.
+    /// The bug reports, as a repository and an issue or pull request number. The best is first.
     pub seen: &'static [(&'static str, u32)],
     /// Whether Quorate had the bug itself.
     pub here: bool,
@@ -93,7 +93,7 @@ const fn of_multi_paxos(
 }
 
 impl Exhibit {
-    /// The same bug, which Quorate had, too.
+    /// Marks the bug as one that Quorate also had.
     const fn and_here(self) -> Self {
         Self { here: true, ..self }
     }

@@ -6,23 +6,23 @@ use quorate::protocol::Protocol;
 use quorate_checker::entry::MutantSummary;
 pub use quorate_system::mutant::*;
 
-/// A wrong protocol: what it does wrong, and where that must be found.
+/// A protocol with an injected bug, and the check that must detect the bug.
 #[derive_where(Clone, Copy, Debug)]
 pub struct Mutant<R: Copy, P: Protocol> {
-    /// Its name.
+    /// The mutant's name.
     pub name: &'static str,
     /// The bug, as a sentence.
     pub summary: &'static str,
-    /// The property that it must break.
+    /// The property that the mutant must violate.
     pub breaks: &'static str,
-    /// The instance in which that must be found.
+    /// The instance in which the violation must be found.
     pub instance: &'static str,
-    /// Where the bug is.
+    /// The bug that a mutant injects.
     pub bug: Bug<R, P>,
 }
 
 impl<R: Copy, P: Protocol> Mutant<R, P> {
-    /// The mutant, for lists.
+    /// Summarises the mutant for listings.
     pub fn summary(&self, model: &'static str) -> MutantSummary {
         MutantSummary {
             model,
@@ -34,8 +34,8 @@ impl<R: Copy, P: Protocol> Mutant<R, P> {
     }
 }
 
-/// Defines a type whose rules are the published ones but for one, and the bug that bears its name. Where it is used,
-/// `Rules` and `Bug` are the protocol's.
+/// Defines a type that overrides one published rule, with a `BUG` constant named after that rule.
+/// The protocol's `Rules` and `Bug` must be in scope.
 macro_rules! wrong_rule {
     ($(#[$doc:meta])* $visibility:vis $name:ident, fn $rule:ident $($body:tt)*) => {
         $(#[$doc])*

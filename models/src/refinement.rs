@@ -36,7 +36,7 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Mutants that need another instance, flags and property than their own to endanger a proved one.
+/// Mutants that violate a proved property only in another setup: (name, instance, flags, property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",

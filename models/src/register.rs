@@ -1,4 +1,4 @@
-//! Registers that clients write and read, and the history of what they did: for claims of linearizability.
+//! Registers and their operation histories, for checking linearizability.
 
 use core::convert::Infallible;
 use std::fmt::{self, Debug};
@@ -9,25 +9,24 @@ use quorate::consistency::{
 };
 use quorate::protocol::Permute;
 
-/// A value that is written. A register holds 0 before any is.
+/// A register's value, which is 0 before the first write.
 pub type Value = u8;
 
 /// A request of a client.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Operation {
-    /// It writes.
+    /// Writes the value.
     Write(Value),
-    /// It reads.
+    /// Reads the current value.
     Read,
 }
 
-/// A register, which takes what is written; or the first that is written, and that for good. An operation returns
-/// what it then holds.
+/// A read/write or write-once register. Each operation returns the register's resulting value.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct Register {
-    /// The value that it holds at first.
+    /// The initial value.
     pub holds: Value,
-    /// Whether it can be written once only.
+    /// Whether only the first write takes effect.
     pub once: bool,
 }
 
@@ -60,7 +59,7 @@ impl Specification for Register {
     }
 }
 
-/// The history of a register: the operations of its clients, each of which has a number. A client does one thing after the other.
+/// The operations of a register's clients. Each client has a number and is sequential.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[permute(no_ids)]
 pub struct History {
@@ -68,11 +67,11 @@ pub struct History {
     operations: consistency::History<Operation, Value>,
 }
 
-/// More steps than the histories of a model that can be searched may need.
+/// A step budget that suffices for the histories of any searchable model.
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
 impl History {
-    /// A history of no operations.
+    /// An empty history.
     pub fn new(register: Register) -> Self {
         Self {
             register,
@@ -92,7 +91,7 @@ impl History {
         self.operations.is_pending(client.into())
     }
 
-    /// A client begins; one that waits only asks again.
+    /// Records an invocation. If the client is already waiting, this is a retry and is ignored.
     pub fn invoke(&mut self, client: u16, operation: Operation) {
         if !self.waits(client) {
             let invoked = self.operations.invoke(client.into(), 0, operation);
@@ -100,7 +99,7 @@ impl History {
         }
     }
 
-    /// A client is answered. If it waits for nothing, it has had the answer before.
+    /// Records a response. If the client is not waiting, this is a duplicate and is ignored.
     pub fn answer(&mut self, client: u16, holds: Value) {
         if self.waits(client) {
             let returned = self.operations.respond(client.into(), holds);
@@ -108,7 +107,7 @@ impl History {
         }
     }
 
-    /// Whether each operation seems to have happened at one moment while its client waited: [`Consistency::Linearizable`].
+    /// Whether the history satisfies [`Consistency::Linearizable`].
     pub fn is_linearizable(&self) -> bool {
         self.allows(self.operations.operations())
     }
@@ -120,7 +119,7 @@ impl History {
         holds.expect("a history of a model is small")
     }
 
-    /// The position of the latest response without which a wrong history would be linearizable.
+    /// The position of the latest response whose removal makes the history linearizable.
     fn culprit(&self) -> Option<usize> {
         let all = self.operations.operations();
         let latest = (0..all.len()).sorted_by_key(|at| all[*at].returned).rev();
@@ -165,7 +164,7 @@ impl Debug for History {
     }
 }
 
-/// Continues the text of a view with its history, if that has an operation.
+/// Appends the history to the text of a view, unless the history is empty.
 pub(crate) fn append<V: Debug>(
     f: &mut fmt::Formatter<'_>,
     history: Option<&History>,

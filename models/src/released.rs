@@ -1,5 +1,4 @@
-//! The released types that implement [`Family`] with only their released parameters. A new model
-//! needs no line here.
+//! Implements [`Family`] with the released parameters, for compatibility. New models need no entry.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

@@ -24,7 +24,7 @@ pub enum ObjectKind {
     Mutex,
 }
 
-/// What the file says about an operation, beyond its request and response.
+/// An operation's metadata from the file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Origin {
     /// The line of the invocation.
@@ -35,14 +35,14 @@ pub(crate) struct Origin {
     pub precedes_failed_read: bool,
 }
 
-/// The assumptions without which a violation disappears.
+/// Alternative assumptions under which a violation disappears.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Hints {
     /// Another initial value that the first reads suggest, if the initial value was assumed.
     pub initial: Option<Datum>,
-    /// Whether it disappears if operations that meet at the same time overlap.
+    /// Whether the violation disappears if events with equal times are treated as concurrent.
     pub depends_on_ties: bool,
-    /// `None` if it does not depend on a read of nil.
+    /// `None` if the violation does not depend on a read of nil.
     pub without_nil_reads: Option<WithoutNilReads>,
 }
 

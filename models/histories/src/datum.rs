@@ -1,4 +1,4 @@
-//! Values in files.
+//! The values that occur in history files.
 
 use std::fmt::{self, Write as _};
 
@@ -44,7 +44,7 @@ pub enum Datum {
     Bool(bool),
     /// A whole number.
     Integer(i64),
-    /// A text.
+    /// A string.
     Text(String),
     /// A keyword or a symbol, without its colon.
     Name(String),
@@ -236,7 +236,7 @@ impl Data {
     ///
     /// # Panics
     ///
-    /// If there are 2³² others.
+    /// If 2³² values are already interned.
     pub fn id(&mut self, datum: Datum) -> DatumId {
         let Self {
             all, ids, hasher, ..
@@ -260,8 +260,8 @@ impl Data {
         }
     }
 
-    /// A second number for an element's value, which stands for its further occurrences in one read
-    /// of a set. No operation adds that number, so no state of the set explains the read.
+    /// A second id for an element, which represents its duplicates within one read of a set. No
+    /// operation adds that id, so no state of the set explains the read.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");
@@ -279,7 +279,7 @@ impl Data {
         self.all.contains(datum)
     }
 
-    /// The value of this number.
+    /// The value with this id.
     pub fn get(&self, id: DatumId) -> &Datum {
         &self.all[id as usize]
     }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use crate::datum::Datum;
 
-/// Something that happened at a process.
+/// The invocation or completion of an operation.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
     /// The process.
@@ -14,11 +14,11 @@ pub struct Event {
     pub kind: EventKind,
     /// The function of the operation, as it is written.
     pub function: Function,
-    /// The object that the operation is about; `nil` where there is one only.
+    /// The key of the operation's object, or `nil` if there is only one object.
     pub key: Datum,
     /// The argument of the operation, or its result.
     pub value: Datum,
-    /// When it happened, in nanoseconds since some moment that is the same for all.
+    /// The event's time, in nanoseconds since an origin that all events share.
     pub time: Option<u64>,
 }
 
@@ -50,14 +50,14 @@ impl Event {
 /// A process: a sequential client.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Process {
-    /// By its number, as Jepsen has it.
+    /// A numbered process, as in Jepsen.
     Number(i64),
-    /// By its name.
+    /// A named process.
     Name(String),
 }
 
 impl Process {
-    /// Whether this is what brings faults upon a system, and no client.
+    /// Whether this process is the fault injector rather than a client.
     pub fn is_nemesis(&self) -> bool {
         matches!(self, Self::Name(name) if name == "nemesis")
     }
@@ -87,13 +87,13 @@ impl fmt::Display for Process {
 /// The kind of an event: the beginning of an operation, or its outcome.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum EventKind {
-    /// It began.
+    /// The operation began.
     Invoke,
-    /// It was done.
+    /// The operation took effect.
     Ok,
-    /// It was not done, and will not be.
+    /// The operation did not take effect, and never will.
     Fail,
-    /// Its process does not know, and may never.
+    /// The outcome is unknown, and may remain so.
     Info,
 }
 
@@ -113,7 +113,7 @@ impl FromStr for EventKind {
     }
 }
 
-/// Functions of objects, by the names that files have.
+/// Defines `Function`, with each function's name in history files.
 macro_rules! functions {
     ($($name:literal => $function:ident,)*) => {
         /// The function of an operation.
@@ -123,7 +123,7 @@ macro_rules! functions {
         }
 
         impl Function {
-            /// Whether its result is its argument, where files tell it.
+            /// Whether a completion event repeats the function's argument as its result.
             pub fn repeats_argument(self) -> bool {
                 !matches!(
                     self,
@@ -137,7 +137,7 @@ macro_rules! functions {
                 )
             }
 
-            /// The name that files have.
+            /// The function's name in history files.
             pub fn name(self) -> &'static str {
                 match self {
                     $(Self::$function => $name,)*

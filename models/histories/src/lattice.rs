@@ -1,9 +1,9 @@
-//! `cargo models lattice`: which consistency model is stronger than which, shown on all small histories.
+//! `cargo models lattice`: compares the strength of consistency models on all small histories.
 //!
-//! A model is stronger than another if all its histories are the other's. That is looked for in all histories up to a size: those
-//! of reads and writes of two registers in real time; those in session order only, which may be larger; and those that write one
-//! of two registers and read both at once. Each value is written once, so that a read tells from which write it has its value,
-//! and all outcomes are known.
+//! A model is stronger than another if the other admits all its histories. The command enumerates
+//! three kinds of two-register histories: reads and writes in real time, larger histories with only
+//! session order, and histories whose reads return both registers. All outcomes are known. Each
+//! value is written once, so a read identifies the write that it observed.
 
 use std::collections::BTreeMap;
 
@@ -28,10 +28,9 @@ const REGISTERS: Registers = Register { initial: 0 };
 type Snapshots = MultiRegister<u32>;
 const SNAPSHOTS: Snapshots = MultiRegister { initial: 0 };
 
-/// The names of the registers.
 const NAMES: [&str; 2] = ["x", "y"];
 
-/// Small histories need fewer steps.
+/// A step budget that suffices for small histories.
 const BUDGET: Budget = Budget { steps: 1_000_000 };
 
 /// For each pair of models, a smallest history that the first admits and the second does not.
@@ -43,7 +42,7 @@ pub struct Witnesses {
 }
 
 impl Witnesses {
-    /// The history that the first admits and the second does not.
+    /// A history that `first` admits and `second` does not.
     pub fn get(&self, first: Consistency, second: Consistency) -> Option<&[ToldOperation]> {
         self.found.get(&(first, second)).map(Vec::as_slice)
     }
@@ -80,15 +79,15 @@ impl Witnesses {
 /// The sizes up to which histories are enumerated, in operations.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
-    /// Of histories in real time.
+    /// The limit for histories with real-time order.
     pub timed: usize,
-    /// Of histories in session order.
+    /// The limit for histories with only session order.
     pub untimed: usize,
-    /// Of histories that read both registers at once.
+    /// The limit for histories that read both registers at once.
     pub snapshots: usize,
 }
 
-/// Looks for histories that tell models from one another.
+/// Searches for histories that distinguish the models.
 pub fn witnesses(sizes: Sizes) -> Witnesses {
     let mut witnesses = Witnesses::default();
     let all = Consistency::ALL.into_iter();
@@ -133,8 +132,8 @@ pub fn witnesses(sizes: Sizes) -> Witnesses {
     witnesses
 }
 
-/// The smallest history that is causally convergent, and neither causal memory nor PRAM: session, register, whether it writes, and
-/// the value. To find it takes minutes (`--untimed 7`), to judge it none.
+/// The smallest history that is causally convergent but neither causal memory nor PRAM, as
+/// (session, register, is write, value). It is stored because `--untimed 7` takes minutes.
 const SEVEN: [(u32, u32, bool, u32); 7] = [
     (0, 0, true, 1),
     (0, 1, false, 0),
@@ -164,7 +163,7 @@ fn access(at: (u32, u64, u64), object: u32, is_write: bool, value: u32) -> Call<
     call::<Registers>(at, object, request, response)
 }
 
-/// Whether a model is about session order only.
+/// Whether a model ignores real time.
 fn is_untimed(model: Consistency) -> bool {
     !matches!(
         model,
@@ -196,9 +195,9 @@ fn tell_parts(call: &Call<Snapshots>) -> String {
 /// The session of each operation, and the moments of its invocation and its return.
 type Shape = Vec<(u32, u64, u64)>;
 
-/// All shapes of this many operations, in real time, each once but for the names of sessions.
+/// Enumerates all real-time shapes with `size` operations, up to renaming of sessions.
 fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
-    // Events in phases: some operations begin, then some that are open end, and so on.
+    // Extends a shape in phases. In each, some operations begin and then some open ones end.
     fn extend(
         shape: &mut Vec<(u32, u64, Option<u64>)>,
         size: usize,
@@ -210,7 +209,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
             .collect();
         let left = size - shape.len();
         if left == 0 {
-            // The rest ends together: nobody begins afterwards.
+            // No more operations begin, so all open operations end together.
             let whole = shape.iter().map(|(session, invoked, returned)| {
                 (*session, *invoked, returned.unwrap_or(phase))
             });
@@ -219,7 +218,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         }
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
-        // In a later phase, somebody must have ended in the one before.
+        // Every phase but the first requires an operation to have ended in the previous phase.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -261,9 +260,9 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
     extend(&mut Vec::new(), size, 0, then);
 }
 
-/// All shapes of this many operations in session order: the operations of different sessions overlap.
+/// All shapes with `size` operations in which operations of different sessions overlap.
 fn untimed(size: usize) -> Vec<Shape> {
-    /// Numbers that add up to this one, none larger than the one before.
+    /// The integer partitions of `sum`, with parts in non-increasing order.
     fn parts(sum: usize, largest: usize) -> Vec<Vec<usize>> {
         if sum == 0 {
             return vec![Vec::new()];
@@ -285,8 +284,8 @@ fn untimed(size: usize) -> Vec<Shape> {
     shapes.collect()
 }
 
-/// All histories of a shape: each operation writes or reads one of two registers, each read has the value of a write of its
-/// register, or the initial value.
+/// Enumerates all histories of a shape. Each operation writes or reads one of two registers. A read
+/// returns the initial value or a value written to its register.
 fn fill(shape: &Shape, then: &mut impl FnMut(&[Call<Registers>])) {
     let kinds = (0..NAMES.len() as u32).cartesian_product([true, false]);
     for ops in std::iter::repeat_n(kinds, shape.len()).multi_cartesian_product() {
@@ -314,7 +313,7 @@ fn fill(shape: &Shape, then: &mut impl FnMut(&[Call<Registers>])) {
 
 /// All histories of a shape: each operation writes one of two registers, or reads both.
 fn fill_snapshots(shape: &Shape, then: &mut impl FnMut(&[Call<Snapshots>])) {
-    // The register that is written, if one is.
+    // The written register, or `None` for a read.
     let kinds = [None, Some(0_u32), Some(1)];
     for ops in std::iter::repeat_n(kinds, shape.len()).multi_cartesian_product() {
         if ops.iter().flatten().next() == Some(&1) {
@@ -428,18 +427,18 @@ impl AddedCommand for LatticeCommand {
     }
 }
 
-/// A claim about two models, and what the histories say of it.
+/// The expected relation between two models, and the result of testing it.
 #[derive(Debug, Serialize)]
 pub struct Relation {
-    /// The one model.
+    /// The first model.
     #[serde(serialize_with = "by_name")]
     pub model: Consistency,
-    /// The other.
+    /// The second model.
     #[serde(serialize_with = "by_name")]
     pub other: Consistency,
-    /// Whether each history of the model is one of the other.
+    /// Whether `other` is expected to admit every history of `model`.
     pub implies: bool,
-    /// How it came out.
+    /// The result of the enumeration.
     pub finding: Finding,
     /// A smallest history that the model admits and the other does not.
     pub history: Option<Vec<ToldOperation>>,
@@ -449,19 +448,19 @@ fn by_name<S: serde::Serializer>(model: &Consistency, to: S) -> Result<S::Ok, S:
     to.serialize_str(model.name())
 }
 
-/// The result of the enumeration on a claim.
+/// The result of testing an expected relation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Finding {
-    /// It is so.
+    /// The enumeration confirms the relation.
     Shown,
-    /// A history is said to be there, and was not found: larger ones may show it.
+    /// The expected distinguishing history was not found. A larger one may exist.
     Missing,
-    /// A history is there that contradicts it.
+    /// A history contradicts the expected implication.
     Refuted,
 }
 
-/// Whether histories can tell the models apart: consistent prefix is compared on those that read several registers at once.
+/// Whether two models are comparable. Consistent prefix needs histories with multi-register reads.
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(
@@ -477,7 +476,7 @@ fn are_compared(model: Consistency, other: Consistency) -> bool {
         && ((model != prefix && other != prefix) || (has_snapshots(model) && has_snapshots(other)))
 }
 
-/// Every two models that are compared.
+/// The relation for each pair of comparable models.
 pub fn relations(witnesses: &Witnesses) -> Vec<Relation> {
     let all = Consistency::ALL;
     let pairs = all.into_iter().cartesian_product(all);
@@ -554,7 +553,7 @@ fn report(relations: &[Relation], witnesses: &Witnesses) {
 
 /// The lattice as an SVG document: the stronger above the weaker.
 pub fn svg() -> String {
-    // Each model one row below the lowest that is stronger.
+    // A model is placed one row below the lowest stronger model.
     fn row(model: Consistency) -> usize {
         let stronger = Consistency::ALL.into_iter();
         let stronger = stronger.filter(|other| other.weaker().contains(&model));

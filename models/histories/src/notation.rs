@@ -1,4 +1,4 @@
-//! Objects in files: their functions, arguments and results; and as people read them.
+//! Parses each object type's functions, arguments and results, and formats them for reports.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +16,21 @@ pub trait Notation: Specification + Sized {
     /// The name of the object.
     const NAME: &'static str;
 
-    /// The object with this value at first, if one is given.
+    /// Creates the object, with the given initial value if there is one.
     ///
     /// # Errors
     ///
-    /// If it cannot have this value.
+    /// If the value is invalid for this type of object.
     fn new(initial: Option<Datum>, data: &mut Data) -> Result<Self, String>;
 
-    /// The object, where its initial value was not given and its operations tell more of it.
+    /// Infers the initial value from the operations, if it was not given.
     fn inferred(self, operations: &[Call<Self>]) -> Self;
 
     /// The request of a function with this argument.
     ///
     /// # Errors
     ///
-    /// If the object has no such function, or the argument is none of it.
+    /// If the object has no such function, or the argument is invalid for the function.
     fn request(
         &self,
         function: Function,
@@ -38,11 +38,11 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Request, String>;
 
-    /// The response that this result is.
+    /// Converts a result to a response.
     ///
     /// # Errors
     ///
-    /// If it is no result of the request.
+    /// If the result is invalid for the request.
     fn response(
         &self,
         request: &Self::Request,
@@ -50,10 +50,10 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Response, String>;
 
-    /// The response of a request that compared, and found something else: `None` if it does not compare.
+    /// The response to a failed comparison, or `None` if the request makes no comparison.
     fn refusal(&self, request: &Self::Request) -> Option<Self::Response>;
 
-    /// An operation for people.
+    /// Formats an operation for a report.
     fn tell(
         &self,
         request: &Self::Request,
@@ -62,7 +62,7 @@ pub trait Notation: Specification + Sized {
     ) -> String;
 }
 
-/// The object has no such function.
+/// The error for a function that the object does not have.
 fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
     Err(format!(
         "a {object} does not support the function {}",
@@ -70,7 +70,7 @@ fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
     ))
 }
 
-/// The object has one value at first.
+/// Rejects an initial value for an object whose initial state is fixed.
 fn without_initial(initial: Option<Datum>, object: &str) -> Result<(), String> {
     match initial {
         None => Ok(()),
@@ -180,7 +180,7 @@ impl Notation for Register<DatumId> {
     }
 }
 
-/// The value of a key of a map: its text, and the digits of a number.
+/// Converts a map's value to text. A number becomes its digits.
 fn text(datum: Datum) -> Option<String> {
     match datum {
         Datum::Nil => None,

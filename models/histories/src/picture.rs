@@ -1,4 +1,4 @@
-//! A few operations as a picture: who overlaps whom. Time goes to the right; a row is a process.
+//! Draws operations on a timeline. Time runs to the right, and each process has a row.
 
 use itertools::Itertools;
 use quorate_checker::svg::Svg;
@@ -29,7 +29,7 @@ struct Layout<'a> {
     width: usize,
 }
 
-/// An operation, from a column to another.
+/// An operation and the columns that it spans.
 struct Bar<'a> {
     row: usize,
     from: usize,
@@ -38,7 +38,7 @@ struct Bar<'a> {
     is_open: bool,
 }
 
-/// Between a bar's ends and its text.
+/// The padding between a bar's ends and its text.
 const ROOM: usize = 2;
 
 impl<'a> Layout<'a> {
@@ -56,8 +56,8 @@ impl<'a> Layout<'a> {
         let moments: Vec<u64> = moments.sorted().dedup().collect();
         let rank = |moment: u64| moments.partition_point(|other| *other < moment);
         let room = |operation: &ToldOperation| operation.text.chars().count() + 2 * ROOM + 2;
-        // Each moment comes after the one before, and behind the texts of operations that end there; and in a row, an operation
-        // begins after the one before it, however long that is open.
+        // Each moment is placed after the previous one, and after the labels that end at it. In a
+        // row, each operation begins after the previous one, even if that is still open.
         let mut columns = vec![0; moments.len()];
         let mut open: Vec<usize> = vec![0; processes.len()];
         let row = |operation: &ToldOperation| {
@@ -113,7 +113,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// The picture as text: a line for each process. An operation that ends in dots has an unknown outcome.
+/// Draws one line of text for each process. Trailing dots mark an unknown outcome.
 pub fn text(operations: &[ToldOperation]) -> String {
     let operations = printable(operations);
     let layout = Layout::new(&operations);
@@ -139,7 +139,7 @@ pub fn text(operations: &[ToldOperation]) -> String {
     lines.join("\n")
 }
 
-/// How wide and how high a character is, in pixels.
+/// The size of a character, in pixels.
 const CHARACTER: usize = 8;
 const ROW: usize = 34;
 

@@ -11,7 +11,7 @@ use crate::{Element, Evaluator, Solver, SolverError, Specification, State, Tuple
 
 /// A state, and perhaps an action, that refutes an obligation. The state need not be reachable.
 ///
-/// No sort can be smaller unless another grows, and no fact can be removed.
+/// The counterexample is minimal: no sort can shrink unless another grows, and no fact is optional.
 #[derive(Clone, Debug)]
 pub struct Counterexample(Vec<String>);
 

@@ -1,4 +1,4 @@
-//! The questions about one state or one step, of which a proof by induction consists.
+//! The queries about one state or one step that make up a proof by induction.
 
 use itertools::Itertools;
 

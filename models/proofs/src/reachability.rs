@@ -117,7 +117,7 @@ impl Runs<'_> {
         })
     }
 
-    /// Declares [`OLD`] as any of a superset of the states that the `live` actions reach.
+    /// Declares [`OLD`] as any state in an over-approximation of those that `live` actions reach.
     ///
     /// These states satisfy the invariant. A relation has gained a tuple only if a live action adds
     /// to it, and has lost one only if a live action removes from it.

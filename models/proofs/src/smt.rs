@@ -12,7 +12,7 @@ pub(crate) const OLD: &str = "old";
 /// The prefix of a relation after the action.
 pub(crate) const NEW: &str = "new";
 
-/// The name of a numbered element. Those of an ordered sort are in ascending order.
+/// The name of a numbered element. An ordered sort's elements are numbered in ascending order.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
     format!("e{sort}.{element}")
 }

@@ -12,7 +12,7 @@ pub struct Solver {
     program: &'static str,
     /// The time limit for each query.
     limit: Duration,
-    /// The arguments, given that limit.
+    /// Builds the solver's arguments from the time limit.
     arguments: fn(Duration) -> Vec<String>,
     /// Further arguments for scripts with quantifiers. They would slow down the other scripts.
     for_quantifiers: &'static [&'static str],

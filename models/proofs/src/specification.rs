@@ -50,7 +50,7 @@ pub(crate) enum Kind {
     Plain,
     /// Totally ordered, with the least element `0`.
     Ordered,
-    /// Some sets of elements of another sort.
+    /// A family of subsets of another sort.
     SetOf(usize),
 }
 
@@ -108,9 +108,9 @@ pub(crate) struct Update {
     pub adds: bool,
     pub relation: usize,
     pub arguments: Vec<Term>,
-    /// Each is among the arguments exactly once.
+    /// Each variable occurs exactly once in `arguments`.
     pub variables: Vec<usize>,
-    /// It has no quantifiers.
+    /// A quantifier-free condition.
     pub condition: Formula,
 }
 

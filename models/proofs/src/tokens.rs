@@ -70,7 +70,7 @@ impl<'a> Tokens<'a> {
         sentence.ok_or_else(|| self.expected("a sentence in quotes, on one line"))
     }
 
-    /// The error that the last consumed token is not the wanted one.
+    /// An error saying that `wanted` was expected instead of the last consumed token.
     pub fn expected(&self, wanted: &str) -> SpecificationError {
         self.error(match self.all.get(self.position - 1) {
             Some((_, found)) => format!("expected {wanted}, but found `{found}`"),

@@ -1,6 +1,6 @@
 //! Protocols of atomic commit in Stateright's `ActorModel`.
 //!
-//! The package `quorate-actors` supersedes this module, which stays for released programs.
+//! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 
 #![expect(deprecated, reason = "this module is deprecated too")]
 
@@ -20,12 +20,12 @@ use crate::actor::{ActorTimer, ProcessActor};
 
 /// A protocol's processes as actors, and how many participants there are.
 pub type Actors<P> = ActorModel<ProcessActor<P>, u16>;
-/// Their states.
+/// A state of the actor model.
 pub type ActorsState<P> = ActorModelState<ProcessActor<P>>;
 
-/// A protocol's processes as actors below an application, and their properties: a duplicating network, asynchronous
-/// timers, requests in any order, and nothing else. `is_atomic` says whether the protocol is expected to be
-/// atomic there.
+/// Builds the actor model and its properties. The environment has only a duplicating network,
+/// asynchronous timers and requests in any order. `is_atomic` says whether the protocol is expected
+/// to be atomic in that environment.
 pub fn actor_model<P>(protocol: &P, clients: &Clients, is_atomic: bool) -> Claimed<Actors<P>>
 where
     P: AnyAtomicCommit + Clone + 'static,
@@ -61,7 +61,7 @@ where
     }
 }
 
-/// The outputs that the application has received, read off the actors. Requests are not counted: `begins` is 0.
+/// Collects the application's view from the actors. Requests are not counted, so `begins` is 0.
 pub fn view<P>(state: &ActorsState<P>) -> View
 where
     P: AnyAtomicCommit,
@@ -75,7 +75,7 @@ where
     view
 }
 
-/// How many of the requests that can be made once have not been made.
+/// The number of one-time requests that have not been made yet.
 pub fn requests_left<P: Protocol>(state: &ActorsState<P>) -> usize {
     let timers = state.timers_set.iter().flat_map(|timers| timers.iter());
     timers

@@ -1,4 +1,4 @@
-//! The application above a protocol of atomic commit, and what it has been told.
+//! The application that uses an atomic commit protocol, and the outputs that it has received.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,36 +13,36 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 use quorate::{three_phase_commit, two_phase_commit};
 use quorate_checker::shown::Fact;
 
-/// The application: it begins transactions, works at all participants, commits; and where it may, aborts.
+/// The application. It begins transactions, works at all participants, and commits or aborts.
 #[derive(Clone, Debug)]
 pub struct Clients {
-    /// Participants, each of which takes part in each transaction.
+    /// The number of participants. Each takes part in every transaction.
     pub participants: u16,
-    /// How many transactions it begins.
+    /// The number of transactions to begin.
     pub transactions: u8,
-    /// Whether it may also abort: at a participant, or at the coordinator.
+    /// Whether the application may also request an abort, at a participant or the coordinator.
     pub aborts: bool,
-    /// In what order it asks.
+    /// The order in which requests are made.
     pub requests: RequestOrder,
 }
 
 /// The outputs about one transaction, and the processes that made them.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Told {
-    /// That it has begun.
+    /// Whether the transaction has begun.
     pub begun: bool,
-    /// That it works for it.
+    /// The processes that have reported working on the transaction.
     pub working: ProcessSet,
-    /// That it is prepared.
+    /// The processes that have reported being prepared.
     pub prepared: ProcessSet,
-    /// That it is committed.
+    /// The processes that have reported a commit.
     pub committed: ProcessSet,
-    /// That it is aborted.
+    /// The processes that have reported an abort.
     pub aborted: ProcessSet,
 }
 
 impl Told {
-    /// Whether a process has told an outcome.
+    /// Whether a process has output an outcome.
     pub fn has_decided(&self, process: ProcessId) -> bool {
         self.committed.contains(process) || self.aborted.contains(process)
     }
@@ -51,11 +51,11 @@ impl Told {
 /// The application's requests, and the outputs that it has received.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct View {
-    /// How many transactions it has asked to begin.
+    /// The number of requests to begin a transaction.
     pub begins: u8,
     /// The outputs about each transaction.
     pub transactions: BTreeMap<TransactionId, Told>,
-    /// Whether it was told the same name for two transactions.
+    /// Whether two transactions were given the same id.
     pub name_reused: bool,
 }
 
@@ -72,8 +72,8 @@ impl Clients {
         }
     }
 
-    /// The requests that may be made to `process` in any order, sensible or not, each with how often; `None` for any number of
-    /// times. They are about the transactions of the first epoch.
+    /// The requests that `process` may receive in any order, including invalid ones, each with its
+    /// maximum count (`None` means unlimited). They refer to transactions of the first epoch.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
@@ -82,7 +82,7 @@ impl Clients {
         for transaction in transactions {
             requests.push((Request::Work(transaction), None));
             requests.push((self.commit(transaction), None));
-            // Of nobody's work, and of the coordinator's.
+            // Invalid participant sets: the empty set, and the coordinator itself.
             for participants in [BTreeSet::new(), BTreeSet::from([COORDINATOR])] {
                 let commit = Request::Commit {
                     transaction,
@@ -121,7 +121,7 @@ where
     where
         P: 'static,
     {
-        // The released bounds do not name the types of messages and timers.
+        // Downcasting is needed because the public trait bounds leave messages and timers generic.
         let prepared = steps::received(action).and_then(|message| prepared_transaction(message));
         let prepares = |number| prepared == Some(TransactionId { epoch: 1, number });
         match predicate {
@@ -173,8 +173,8 @@ where
         }
     }
 
-    /// Undisturbed, the application runs one transaction at a time, and asks for its commit. It
-    /// aborts only the remaining work of an aborted transaction.
+    /// In normal operation, the application runs one transaction at a time and requests its commit.
+    /// It aborts only the remaining work of an aborted transaction.
     fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request) -> bool {
         let is_open = |told: &Told| told.committed.is_empty() && told.aborted.is_empty();
         let open = |transaction| view.transactions.get(transaction).filter(|it| is_open(it));
@@ -213,7 +213,7 @@ where
 }
 
 impl View {
-    /// Whether being told this by a process would change nothing.
+    /// Whether recording this output would leave the view unchanged.
     fn knows(&self, process: ProcessId, output: &Output) -> bool {
         let told = |transaction| self.transactions.get(transaction);
         match output {
@@ -230,8 +230,8 @@ impl View {
         }
     }
 
-    /// A process has told this. Being told again changes nothing, but for a name: a coordinator tells
-    /// it once, so a second time it is the name of another transaction.
+    /// Records an output. Repeated outputs have no effect, except for a new transaction's id: the
+    /// coordinator announces each id once, so a repetition means that the id was reused.
     pub fn told(&mut self, process: ProcessId, output: &Output) {
         match *output {
             Output::Begun(transaction) => {
@@ -246,7 +246,6 @@ impl View {
             Output::Decided(transaction, Decision::Abort) => {
                 self.entry(transaction).aborted.insert(process);
             }
-            // Nothing has changed.
             Output::Refused(..) => {}
         }
     }

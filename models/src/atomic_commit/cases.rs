@@ -1,4 +1,4 @@
-//! The cases of claims that are about each process and each transaction, by number.
+//! Maps the case number of a property to the process and transaction that the case checks.
 
 use quorate::atomic_commit::TransactionId;
 use quorate::protocol::ProcessId;
@@ -6,7 +6,7 @@ use quorate::protocol::ProcessId;
 use super::application::Clients;
 use crate::system::Environment;
 
-/// How many epochs the coordinator may come to.
+/// The maximum number of epochs of the coordinator.
 pub fn epochs(environment: &Environment) -> usize {
     match environment.recovery {
         true => 1 + usize::from(environment.crashes),

@@ -11,39 +11,39 @@ use super::{AnyAtomicCommit, agreement};
 use crate::system::scoped::without_network;
 use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timers, explore};
 
-/// How a protocol fares in an environment, all of whose states were visited.
+/// The result of an exhaustive search of one protocol in one environment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 pub struct Survival {
     /// No two processes decide differently.
     pub is_atomic: bool,
-    /// Every participant that has voted Yes and stays up, or comes up again to stay, decides.
+    /// Every participant that has voted Yes and eventually stays up decides.
     pub decides: bool,
     /// How many states were visited.
     pub states: usize,
 }
 
-/// One protocol of several.
+/// The results for one protocol.
 #[derive(Clone, Debug, Serialize)]
 pub struct Compared {
-    /// Its name.
+    /// The protocol's name.
     pub protocol: &'static str,
-    /// How it fares in each of [`environments`], or nothing where the search was stopped.
+    /// The result for each of [`environments`], or `None` if that search was stopped.
     pub survivals: Vec<Option<Survival>>,
 }
 
 /// Protocols side by side.
 #[derive(Clone, Debug, Serialize)]
 pub struct Comparison {
-    /// How many participants each has.
+    /// The number of participants in each protocol.
     pub participants: u16,
     /// The faults of each environment, in words.
     pub environments: Vec<&'static str>,
-    /// How each fares.
+    /// The results for each protocol.
     pub protocols: Vec<Compared>,
 }
 
-/// The environments of the comparison, from the mildest faults to the worst. Unless an environment says otherwise, messages are
-/// delivered once, and timers are accurate.
+/// The environments of the comparison, from the mildest faults to the worst. Unless an environment
+/// says otherwise, messages are delivered once, and timers are accurate.
 pub fn environments() -> Vec<(&'static str, Environment)> {
     let synchronous = Environment {
         network: NetworkKind::Bag,
@@ -88,7 +88,7 @@ pub fn environments() -> Vec<(&'static str, Environment)> {
     ]
 }
 
-/// Compares a protocol, by what `protocol` makes of it, under the limits of `options`.
+/// Checks the protocol that `protocol` builds in every environment, within the limits of `options`.
 pub fn compared<P>(name: &'static str, protocol: impl Fn() -> P, options: &Options<'_>) -> Compared
 where
     P: AnyAtomicCommit + 'static,
@@ -173,7 +173,7 @@ where
 }
 
 impl Survival {
-    /// For people: what it keeps, and what it gives up.
+    /// Describes which guarantees hold and which are violated.
     pub fn words(self) -> &'static str {
         match (self.is_atomic, self.decides) {
             (true, true) => "atomic, decides",
@@ -206,7 +206,7 @@ fn label(environment: &str) -> &str {
 }
 
 impl Comparison {
-    /// As it is told beside the checks of a protocol.
+    /// The table that is printed with a protocol's check results.
     pub fn table(&self) -> AddedTable {
         // A remark in parentheses would make the table wider than 80 columns.
         let names = self.protocols.iter().map(|compared| {

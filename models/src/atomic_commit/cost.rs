@@ -1,4 +1,4 @@
-//! What a transaction costs, counted on the model.
+//! The cost of a transaction, measured on the model.
 
 use quorate::atomic_commit::Request;
 use quorate::protocol::ProcessId;
@@ -9,11 +9,11 @@ use crate::cost::{CostReport, Counted, cost};
 use crate::framework::RequestOrder;
 use crate::system::SystemState;
 
-/// How many participants a transaction has whose cost is counted.
+/// The number of participants in the measured transaction.
 pub const PARTICIPANTS: u16 = 2;
 
-/// The costs of a transaction that commits, and of one that a participant aborts before it is asked to vote. All is counted from
-/// Begin on; delays only until the last participant has decided.
+/// The costs of a committed transaction, and of one that a participant aborts before voting.
+/// Counting starts at Begin. Message delays count only until the last participant decides.
 pub fn costs<P>(model: &'static str, protocol: impl Fn() -> P) -> Vec<CostReport>
 where
     P: AnyAtomicCommit + 'static,
@@ -35,7 +35,6 @@ where
     reports.collect()
 }
 
-/// The application of one transaction.
 pub(super) fn clients(aborts: bool) -> Clients {
     Clients {
         participants: PARTICIPANTS,

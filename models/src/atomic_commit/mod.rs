@@ -1,7 +1,7 @@
-//! Atomic commit, whatever the protocol: the application above it, and what is claimed over what that was told.
+//! The application and the properties that all atomic commit protocols share.
 //!
-//! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
-//! Database Systems*, 1987, §7.3.
+//! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery
+//! in Database Systems*, 1987, §7.3.
 
 use std::collections::BTreeSet;
 use std::iter;
@@ -22,7 +22,7 @@ pub mod cost;
 use crate::presentation::{Bounds, Play, REQUESTS, Sizes, properties};
 use application::View;
 
-/// A protocol of atomic commit, by any rules.
+/// An atomic commit protocol, or a mutant of one.
 pub trait AnyAtomicCommit: Protocol<Request = Request, Output = Output, State: Shown> {}
 impl<P: Protocol<Request = Request, Output = Output, State: Shown>> AnyAtomicCommit for P {}
 
@@ -58,13 +58,13 @@ properties! {
     pub ALL_COMMIT = "without failure all commit (AC4)",
         title "Without failures, every process eventually commits (AC4)",
         reason "An inaccurate timeout can abort a transaction although nothing has failed.";
-    /// A recovery finds what its process believed durable (Bernstein, Hadzilacos, Goodman 1987, §7.6).
+    /// Recovery restores the durable state (Bernstein, Hadzilacos, Goodman 1987, §7.6).
     pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
         title "Recovery restores exactly the durable state";
-    /// No two transactions have one name.
+    /// Transaction ids are unique.
     pub NAMES_ARE_UNIQUE = "a transaction's name is never reused",
         title "Transaction ids are never reused";
-    /// A participant promises only for work that it has at hand.
+    /// A participant votes Yes only if it still has the transaction's work.
     pub PROMISE_NEEDS_WORK = "a promise is made only for work at hand",
         title "A participant votes Yes only if its work is not lost";
     pub(crate) COMMITS = "a commit",
@@ -73,7 +73,7 @@ properties! {
         title "A transaction aborts";
 }
 
-/// No process is told to have committed what another is told to have aborted.
+/// No transaction is reported as committed by one process and as aborted by another.
 pub fn agreement(view: &View) -> bool {
     view.transactions.values().all(|told| {
         told.committed
@@ -82,14 +82,14 @@ pub fn agreement(view: &View) -> bool {
     })
 }
 
-/// No process has told both outcomes of one transaction.
+/// No process has output both outcomes for the same transaction.
 pub fn stability(view: &View) -> bool {
     let told = view.transactions.values();
     told.map(|told| told.committed.both(told.aborted))
         .all(|both| both.is_empty())
 }
 
-/// If a process has committed a transaction, all participants have promised it.
+/// If a process has committed a transaction, all participants have voted Yes.
 pub fn validity(view: &View, participants: u16) -> bool {
     view.transactions.values().all(|told| {
         told.committed.is_empty()
@@ -97,12 +97,12 @@ pub fn validity(view: &View, participants: u16) -> bool {
     })
 }
 
-/// Somebody has committed something.
+/// Some process has committed a transaction.
 pub fn commits(view: &View) -> bool {
     view.transactions.values().any(|t| !t.committed.is_empty())
 }
 
-/// Somebody has aborted something.
+/// Some process has aborted a transaction.
 pub fn aborts(view: &View) -> bool {
     view.transactions.values().any(|t| !t.aborted.is_empty())
 }
@@ -117,7 +117,7 @@ pub(crate) fn bounds(parameters: &Value) -> Bounds {
     }
 }
 
-/// The free play of either protocol.
+/// The Explorer's free-play settings for either protocol.
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

@@ -1,5 +1,4 @@
-//! A ledger over shards in an environment: whatever becomes of processes and messages, each transfer is done everywhere or
-//! nowhere, and no balance is out of date.
+//! The model of a sharded ledger. Despite faults, transfers are atomic and reads are never stale.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,13 +27,13 @@ mod shown;
 
 use parameters::{Parameters, SHARDS};
 
-/// Above which protocol of atomic commit, by its types.
+/// A ledger on any atomic commit protocol, or a mutant of one.
 pub trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
-    /// The protocol of atomic commit below.
+    /// The underlying atomic commit protocol.
     type Commitment: Checked;
 }
 
-/// A protocol of atomic commit whose parts threads may share.
+/// An atomic commit protocol whose types can be shared between threads.
 pub trait Checked:
     AtomicCommit<
         State: Shown + Send + Sync,
@@ -63,31 +62,31 @@ impl<P: Checked> AnyLedger for crate::mutant::Mutated<Ledger<P>> {
     type Commitment = P;
 }
 
-/// Clients. They ask for each transfer once, and at most once for a balance.
+/// The clients. They request each transfer once, and read at most one balance.
 #[derive(Clone, Debug)]
 pub struct Clients {
-    /// The changes of each transfer. Its ticket is its place in this list, from 0.
+    /// The changes of each transfer. A transfer's ticket is its index in this list.
     pub transfers: Vec<Vec<Change>>,
-    /// The shard that is asked for a balance, and the account; `None` if no balance is asked for.
+    /// The shard and account whose balance is read, if any.
     pub reads: Option<(ProcessId, String)>,
 }
 
-/// The clients' requests, the outputs that they have received, and those of the shards.
+/// The clients' requests and responses, and the shards' outputs.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct View {
     /// The tickets of the transfers that were asked for.
     pub asked: BTreeSet<Ticket>,
-    /// The outcomes that clients were told.
+    /// The outcomes that clients have received.
     pub finished: BTreeMap<Ticket, Decision>,
     /// The outcomes of transactions at shards.
     pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
     /// The transactions that were in doubt at some shard at some time.
     pub prepared: BTreeSet<TransactionId>,
-    /// When the balance was asked for: what clients had been told had been done.
+    /// The transfers that were acknowledged as committed when the balance was requested.
     pub reads: Option<BTreeSet<Ticket>>,
-    /// The balances that were told.
+    /// The balances that reads have returned.
     pub balances: BTreeSet<Amount>,
-    /// Whether a balance was not told, for it was in doubt.
+    /// Whether a balance was withheld because a transaction was in doubt.
     pub was_withheld: bool,
 }
 
@@ -186,8 +185,8 @@ impl<P: AnyLedger> Application<P> for Clients {
 /// The processes of a ledger in [`System`].
 pub type Model<P> = System<P, Clients>;
 
-/// The clients that these parameters describe: something for both accounts, each at another shard; then, with a second
-/// transfer, something from one to the other.
+/// The clients for these parameters. The first transfer credits two accounts on different shards.
+/// The optional second transfer moves money from one account to the other.
 pub fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> Clients {
     let change = |account: &str, by| Change {
         account: account.to_owned(),
@@ -204,7 +203,7 @@ pub fn clients<P: AtomicCommit>(parameters: &Parameters, ledger: &Ledger<P>) -> 
     }
 }
 
-/// The model under these parameters, and what is claimed of it.
+/// Builds the model and its properties.
 pub fn model<P: AnyLedger>(
     parameters: &Parameters,
     clients: Clients,
@@ -223,14 +222,14 @@ properties! {
     /// Atomicity, judged when no transaction is in progress.
     pub ATOMIC = "when all is at rest each transfer is done on all accounts or on none",
         title "Each transfer is applied to all accounts or to none";
-    /// Atomicity, which a ledger above three-phase commit loses where suspicions are wrong.
+    /// Atomicity. A ledger on three-phase commit violates it after a false suspicion.
     pub ATOMIC_ERRING = "each transfer is done on all accounts or on none, though suspicions err",
         title "Transfers are atomic despite false suspicion",
         reason "Three-phase commit is atomic only if timeouts are accurate.";
     /// Agreement on every outcome that a shard has reported (AC1).
     pub AGREEMENT = "no transaction is committed at one shard and aborted at another (AC1)",
         title "Shards agree on the outcome of each transaction (AC1)";
-    /// Agreement, which such a ledger loses in the same way.
+    /// Agreement. A ledger on three-phase commit violates it after a false suspicion.
     pub AGREEMENT_ERRING = "shards agree on each transaction, though suspicions err",
         title "Shards agree on each outcome despite false suspicion",
         reason "Three-phase commit is atomic only if timeouts are accurate.";
@@ -310,7 +309,7 @@ fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
     )
 }
 
-/// The balances of all accounts, if all is at rest: every process is up and has everything on disk, and no shard has work.
+/// All balances, or `None` unless every process is up and flushed, and no shard has pending work.
 fn balances<P: AnyLedger>(state: &SystemState<P, Clients>) -> Option<BTreeMap<String, Amount>> {
     let mut balances = BTreeMap::new();
     for process in &state.processes {
@@ -328,8 +327,8 @@ fn balances<P: AnyLedger>(state: &SystemState<P, Clients>) -> Option<BTreeMap<St
     Some(balances)
 }
 
-/// Some of the transfers are done, all those that clients were told are, and none that they were told are not; and nothing
-/// else has happened.
+/// Whether the balances result from a subset of the transfers. The subset must include all
+/// transfers that were reported as committed, and none that were reported as aborted.
 fn is_atomic<P: AnyLedger>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let Some(balances) = balances(state) else {
         return true;
@@ -367,7 +366,7 @@ fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
     }
 }
 
-/// Where no transfer takes from the account that is read, what was done is the least that there may be.
+/// No transfer debits the account that is read, so the acknowledged transfers give a lower bound.
 fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
     let Clients { transfers, reads } = model.application();
     let (Some((_, account)), Some(done)) = (reads, &view.reads) else {

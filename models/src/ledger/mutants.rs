@@ -1,5 +1,5 @@
-//! Bugs of a ledger, each with the property that it must break and the instance that shows it. Those of the commitment
-//! beneath it are in [`crate::two_phase_commit::mutants`] and [`crate::three_phase_commit::mutants`].
+//! Ledger mutants, each with the property that it violates and the instance that shows it. See also
+//! [`crate::two_phase_commit::mutants`] and [`crate::three_phase_commit::mutants`].
 
 use quorate::ledger::{Ledger, Message, Output, Record};
 use quorate::protocol::{Effect, Protocol};
@@ -8,7 +8,7 @@ use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
-/// A wrong ledger above two-phase commit. Its rules are those of that.
+/// A mutant of the ledger on two-phase commit. The ledger has no rules of its own.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;

@@ -8,12 +8,12 @@ use crate::instances::Instances;
 use crate::refinable::{Refinement, Settles};
 use crate::system::{Environment, Timers};
 
-/// How many shards there are: each has one of the two accounts.
+/// The number of shards. Each holds one of the two accounts.
 pub const SHARDS: usize = 2;
-/// How many transfers there may be.
+/// The maximum number of transfers.
 const TRANSFERS_MAX: u8 = 2;
 
-/// By what protocol transfers are committed.
+/// The protocol that commits transfers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Commitment {
@@ -68,11 +68,11 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.transfers == 0 || self.transfers > TRANSFERS_MAX {
             return Err(format!(
@@ -83,7 +83,7 @@ impl Parameters {
         self.environment.validate(1 + SHARDS)
     }
 
-    /// Whether transfers are atomic there: two-phase commit waits, three-phase commit relies on suspicions.
+    /// Whether transfers are expected to be atomic. Three-phase commit needs accurate suspicions.
     pub fn is_atomic(&self) -> bool {
         let Environment {
             timers, partitions, ..
@@ -96,7 +96,7 @@ impl Parameters {
         self.commitment == Commitment::TwoPhaseCommit || !errs
     }
 
-    /// Whether anything may fail, be late, or be in the way of something else.
+    /// Whether a failure, a timeout or a conflict can abort a transfer.
     pub fn may_abort(&self) -> bool {
         let Environment {
             timers, crashes, ..

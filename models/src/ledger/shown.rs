@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its part in the protocol of atomic commit, and its transfers, balances and changes.
+//! The Explorer's display of a process: commit state, transfers, balances and changes.
 
 use itertools::Itertools;
 use quorate::ledger::{Change, Role, State};
@@ -7,7 +7,7 @@ use quorate_checker::shown::Fact;
 
 use crate::atomic_commit::Shown;
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts<S: Shown>(protocol: &impl Protocol, state: &State<S>) -> Vec<Fact> {
     let mut facts = state.commitment.facts();
     match &state.role {

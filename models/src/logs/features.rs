@@ -1,4 +1,4 @@
-//! The steps that exercise the features which the `features.txt` of several models declare.
+//! Recognises the steps that exercise features shared by several models' `features.txt`.
 
 use itertools::Itertools;
 use quorate::replicated_log::{Entry, Sending, StateMachine};
@@ -6,8 +6,8 @@ use quorate::replicated_log::{Entry, Sending, StateMachine};
 use super::LogState;
 use super::situations::{campaigns_after_pre_votes, installs, waits_for_window};
 
-/// Whether a step of a server, between these states, exercises the feature with this name. The
-/// applications recognise the features that depend on the state machine.
+/// Whether a server's step between these states exercises the named feature. Features that depend
+/// on the state machine are recognised by the applications instead.
 pub(crate) fn is_exercised<M: StateMachine, S: LogState<M>>(
     feature: &str,
     before: &S,

@@ -1,4 +1,4 @@
-//! The goals of a log after any faults on an unreliable network, with any minority down forever.
+//! Liveness goals of a replicated log once faults end. Any minority may stay down forever.
 
 use quorate::protocol::ProcessId;
 use quorate::replicated_log::{ClientId, Origin, Output, Proposal, Register, Request, Ticket};
@@ -28,7 +28,7 @@ pub(crate) struct Goals<V> {
     pub servers: (u16, u16),
     pub transfers_end: Option<&'static str>,
     pub reads_end: Option<&'static str>,
-    /// If clients retry: the name, and whether all have their responses.
+    /// If clients retry: the goal's name, and a test that every client has its response.
     pub retries_end: Option<(&'static str, OfView<V>)>,
 }
 
@@ -77,8 +77,8 @@ fn settled_leader<'a, P: AnyLog>(
     })
 }
 
-/// The client opens a session, writes and reads. It asks again only at a new leader, so a refusal or
-/// a lost response is a stall. Its two entries fill a window of two that has leaked one slot.
+/// The client opens a session, writes and reads. It retries only at a new leader, so a refusal or a
+/// lost response stalls it. Two entries suffice to expose a leaked slot in a window of two.
 fn new_work<P: AnyLog>() -> NewWork<P> {
     fn common<P: AnyLog>(output: &P::Output) -> Output<Register> {
         output.clone().into()
@@ -99,7 +99,7 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// The request to a settled leader. One that transfers its leadership would refuse it.
+/// The request to a settled leader. A leader that is transferring leadership would refuse it.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

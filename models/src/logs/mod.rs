@@ -1,6 +1,6 @@
-//! What the models of Raft and Multi-Paxos share: goals, limits, features and witnesses.
+//! The goals, limits, features and witnesses that the Raft and Multi-Paxos models share.
 //!
-//! These see a server only as a [`Replica`], whatever its protocol.
+//! This module accesses the servers of either protocol through [`Replica`].
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -65,7 +65,7 @@ pub(crate) struct Leading<'a, M: StateMachine> {
 }
 
 impl<'a, M: StateMachine> Replica<'a, M> {
-    /// The progress of each server. Empty unless this one leads.
+    /// The replication progress of each server. Empty unless this server is the leader.
     pub fn progress(&self) -> impl Iterator<Item = &'a Progress<M>> + use<'a, M> {
         self.leading
             .as_ref()
@@ -91,7 +91,7 @@ pub(crate) trait LogState<M: StateMachine> {
     /// The leader that the server `me` knows, which may be itself.
     fn known_leader(&self, me: ProcessId) -> Option<ProcessId>;
 
-    /// The entries behind the snapshot.
+    /// The entries after the snapshot.
     fn entries(&self) -> Vec<&Entry<M::Command>>;
 }
 

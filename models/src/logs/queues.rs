@@ -1,4 +1,4 @@
-//! A leader's windows and pending reads stay within its [`Limits`]. Otherwise a search would have no end.
+//! A leader's windows and pending reads stay within its [`Limits`], which keeps searches finite.
 
 use quorate::replicated_log::{Limits, Register, Sending};
 use quorate_checker::{Growth, Property};

@@ -1,6 +1,6 @@
-//! Situations that an instance's description promises, as reachability properties of one server's steps.
+//! Reachability properties for the situations that each instance is meant to cover.
 //!
-//! An instance whose bounds leave no room for its situation passes, but checks nothing of it.
+//! Without them, an instance would pass vacuously if its bounds excluded its situation.
 
 use itertools::Itertools;
 use quorate::replicated_log::{Register, Sending, StateMachine};
@@ -45,7 +45,7 @@ type Server<'a> = Replica<'a, Register>;
 ///
 /// # Panics
 ///
-/// If there is none with this name.
+/// If no property has this name.
 pub(crate) fn condition<P: AnyLog, A: Application<P> + 'static>(
     name: &str,
 ) -> Condition<System<P, A>> {
@@ -102,7 +102,7 @@ fn has_session(server: &Server<'_>) -> bool {
     server.applied.sessions.iter().next().is_some()
 }
 
-/// A server compacts only what it has committed, so a longer snapshot is another server's.
+/// A server compacts only committed entries, so a longer snapshot must come from another server.
 pub(super) fn installs<M: StateMachine>(before: &Replica<'_, M>, now: &Replica<'_, M>) -> bool {
     now.compacted > before.commit
 }

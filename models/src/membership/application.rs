@@ -148,8 +148,8 @@ impl Operator {
         self.rules.may_campaign(id, &self.members(server))
     }
 
-    /// Whether a campaign would only use up the terms, once timers are accurate. Either a majority
-    /// is down, or the server has campaigned already, and a leader's heartbeat to it is due first.
+    /// Whether a campaign under accurate timers would waste a term. It would if a majority is down,
+    /// or if the server has already campaigned and a leader's heartbeat should reach it first.
     fn would_waste_a_term(
         &self,
         state: &ModelState,
@@ -451,7 +451,7 @@ pub(super) fn running(state: &ModelState) -> ProcessSet {
     state.live().map(|(id, _)| id).collect()
 }
 
-/// Whether some servers are up, and they are a quorum in the latest membership of each of them.
+/// Whether the running servers form a quorum in each one's latest membership. False if none runs.
 pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     let up = running(state);
     let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);

@@ -34,7 +34,7 @@ fn is_guaranteed(parameters: &Parameters) -> bool {
         && (environment.stabilises || is_synchronous && parameters.pre_vote)
 }
 
-/// Whether the leader and its latest membership are as a property demands.
+/// A condition on the leader and its latest membership.
 type Goal = fn(&ModelState, &State<Machine>, Membership) -> bool;
 
 pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {

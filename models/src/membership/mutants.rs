@@ -1,5 +1,4 @@
-//! Bugs of membership changes, each with the property that it must break and the instance that
-//! shows it.
+//! Membership mutants, each with the property that it violates and the instance that shows it.
 
 use std::sync::Arc;
 
@@ -21,9 +20,9 @@ use crate::raft::properties::{LEADER_COMPLETENESS, LINEARIZABLE, REPLICAS_AGREE}
 type Protocol = Raft<Machine, &'static dyn Rules>;
 type Effects = Vec<Effect<Protocol>>;
 
-/// A wrong Raft.
+/// A mutant of Raft.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
-/// The place of its bug.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 
 /// Whether `servers` are a majority of `voters`.

@@ -210,11 +210,11 @@ impl Parameters {
         self.terms + self.terms_left
     }
 
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         let environment = &self.environment;
         let (first, leader) = (self.first(), ProcessId(0));

@@ -194,7 +194,7 @@ fn of_features(parameters: &Parameters) -> Conditions {
     conditions
 }
 
-/// Whether some step of a running server leads from one state to another of which this is true.
+/// Whether the predicate holds for the states before and after some step of a running server.
 fn in_some_step(
     holds: impl Fn(&State<Machine>, &State<Machine>) -> bool + Send + Sync + 'static,
 ) -> Condition<Model> {
@@ -393,7 +393,7 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// The model has no clock, so it assumes this of the timer instead of observing it.
+/// Checks that a leader's message restarts the minimum timeout, which the clockless model assumes.
 fn restarts_minimum_timeout(
     envelope: &Envelope<Message<Machine>>,
     receiver: &State<Machine>,

@@ -1,4 +1,4 @@
-//! Prepared first states, which leave out the interleavings of an uneventful beginning.
+//! Prepared initial states, which skip the interleavings of the cluster's start-up.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Proposal, Request, Stage};
@@ -8,8 +8,7 @@ use super::parameters::Start;
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::system::Action;
 
-/// The first state of the runs, unless they start with empty disks. The protocol's own steps lead
-/// to it.
+/// The initial state, reached by running the protocol. `None` if runs start with empty disks.
 pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     let operator = model.application();
     if operator.start == Start::Empty {
@@ -39,7 +38,7 @@ pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     Some(state)
 }
 
-/// The state after the first step whose action is wanted.
+/// Takes the first step whose action matches, and returns the resulting state.
 fn step(
     model: &Model,
     state: &ModelState,

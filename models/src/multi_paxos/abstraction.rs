@@ -1,7 +1,7 @@
 //! Maps the steps of Multi-Paxos in one slot to the actions of single-decree [`PAXOS`].
 //!
-//! A record takes effect when it is durable. A message that reveals a promise or a vote earlier takes
-//! effect when it is sent, and the server's disk then differs from the abstract state.
+//! A record takes effect when it is durable. A message that reveals a promise or a vote earlier
+//! takes effect when it is sent, and the server's disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};
@@ -22,7 +22,7 @@ pub(super) struct Mapping {
     slot: Slot,
 }
 
-/// The meaning of an event in the slot.
+/// The abstract meaning of an event for the tracked slot.
 enum Meaning {
     Promises(ProcessId, Ballot),
     Proposes(Ballot, Element),
@@ -47,7 +47,7 @@ impl Mapping {
         }
     }
 
-    /// The slot's ballot and value, among entries for the slots behind `after`.
+    /// Finds the tracked slot's ballot and value in `entries`, which follow the slot `after`.
     fn vote(&self, after: Slot, entries: &Entries<u8>) -> Option<(Ballot, Element)> {
         let mut votes = (entries.batches())
             .flat_map(|batch| batch.iter().map(|entry| (batch.term(), value_of(entry))));

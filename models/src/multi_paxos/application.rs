@@ -1,4 +1,4 @@
-//! The application above Multi-Paxos: the clients of Raft's model, and the values that were chosen.
+//! The application on Multi-Paxos: the clients of the Raft model, and the chosen values.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -19,10 +19,10 @@ use crate::raft::{application as raft, batches};
 use crate::register;
 use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
-/// The rule for spent requests. Rule 0 is the one for responses.
+/// The number of the rule that discards obsolete requests. Rule 0 discards responses.
 const REQUESTS: usize = 1;
 
-/// The entry that the centre of a star lacks, which the second server has proposed in its ballot.
+/// The second server's proposal, which the central server of the star topology lacks.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -41,7 +41,7 @@ pub(super) struct Clients {
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub(super) struct View {
     pub clients: raft::View,
-    /// The values that servers have applied in each slot, with the lowest ballot that each had there.
+    /// Each applied value with its slot, and the lowest ballot in which it was applied.
     pub chosen: BTreeMap<(Slot, Entry<u8>), Ballot>,
 }
 
@@ -184,7 +184,7 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// A rejection teaches nothing to a sender that has promised the last ballot.
+    /// A rejection has no effect on a sender that has already promised the last ballot.
     fn is_past_for_sender(
         &self,
         rule: usize,
@@ -194,7 +194,7 @@ impl Application<Paxos> for Clients {
         rule != REQUESTS || sender.durable.promised >= self.parameters.ballots
     }
 
-    /// A server never returns to a ballot, or to a phase of one.
+    /// A server never returns to an earlier ballot or phase.
     fn is_past_for_receiver(
         &self,
         rule: usize,

@@ -135,7 +135,7 @@ fn resends_without_asking(_: &State<Register>, now: &State<Register>, mut all: E
     all
 }
 
-/// Recovery replays a record as Raft does: it drops the slots behind the record, which have lower ballots.
+/// Recovery truncates the log as Raft does: it drops the lower-ballot slots after a record.
 fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
     let records = std::mem::take(disk).records();

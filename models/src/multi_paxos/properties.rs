@@ -115,7 +115,7 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // Of two servers, each has every chosen value, so spans make a snapshot unnecessary.
+            // With two servers, both have every chosen value, so spans replace the snapshot.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,
@@ -140,12 +140,12 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
     own.chain([queues::within(limits)]).collect()
 }
 
-/// The goals after any faults, with any minority down forever.
+/// The liveness goals once faults end. Any minority may stay down forever.
 pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<Paxos>) {
     let commands = parameters.commands;
     let are_answered = Box::new(move |view: &View| view.clients.has_answers(commands));
     let goals = Goals {
-        // A star cannot spare its centre.
+        // The central server of a star topology must not stay down.
         servers: (parameters.servers, parameters.star.into()),
         transfers_end: (parameters.transfers > 0).then_some(ENDS),
         reads_end: (parameters.reads > 0).then_some(ANSWERS_READS),
@@ -231,8 +231,8 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// The leader that a connected majority follows, unless another server has already got a higher ballot
-/// or a pre-vote, or is about to get one from a server that has no leader.
+/// The leader that a connected majority follows. `None` if another server has a higher ballot or a
+/// pre-vote, or is about to receive a pre-vote from a server without a leader.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
     let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;
@@ -287,7 +287,7 @@ fn commits_shared_votes(before: &Server, now: &Server) -> bool {
     elected(before, now).is_some_and(|[before, now]| now.commit > before.commit)
 }
 
-/// The target is chosen, and has the whole log.
+/// Whether the leader has chosen a transfer target that has the whole log.
 fn hands_over(_: &Server, now: &Server) -> bool {
     leading(now).is_some_and(|(state, leader)| {
         let target = leader.transfer.and_then(|it| it.to);

@@ -30,7 +30,7 @@ properties! {
     CHOOSES_FORGERY = "a forged command is chosen";
 }
 
-/// The situations that each instance's description promises, beyond the witnesses of its flags.
+/// The situations that each instance must reach, in addition to those that its flags imply.
 const PROMISED: &[(&str, &[&str])] = &[
     ("two-commands", &[LOSES_COMMITS]),
     ("three-ballots-restarts", &[LOSES_COMMITS]),

@@ -20,7 +20,7 @@ pub(super) struct Mapping {
     clients: Clients,
 }
 
-/// The meaning of an event.
+/// The meaning of an event in the abstract protocol.
 enum Meaning {
     Promises(ProcessId, Ballot),
     Proposes(Ballot, Value),

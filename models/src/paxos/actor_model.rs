@@ -1,6 +1,6 @@
 //! Paxos in Stateright's `ActorModel`.
 //!
-//! The package `quorate-actors` supersedes this module, which stays for released programs.
+//! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 
 #![expect(deprecated, reason = "this module is deprecated too")]
 
@@ -21,11 +21,11 @@ use crate::system::Application;
 
 /// The processes as actors, and the application above them.
 pub type Actors = ActorModel<ProcessActor<Paxos<Value>>, Clients>;
-/// Their states.
+/// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Paxos<Value>>>;
 
-/// The processes as actors, and what is claimed of them: a duplicating network, asynchronous timers, requests in any
-/// order, and nothing else.
+/// Builds the actor model and its properties. The environment has only a duplicating network,
+/// asynchronous timers and requests in any order.
 pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     let clients = clients(parameters);
     let protocol = protocol(parameters, Published);
@@ -73,7 +73,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// The application's view, read off the actors: [`crate::system::System`] keeps the same in its state.
+/// Collects from the actors the view that [`crate::system::System`] would keep in its state.
 pub fn view(state: &ActorsState) -> View {
     let mut view = View::default();
     for (process, actor) in (0..).map(ProcessId).zip(&state.actor_states) {

@@ -1,4 +1,4 @@
-//! The application above Paxos, and what it has been told.
+//! The application that uses Paxos, and the outputs that it has received.
 
 use std::any::Any;
 use std::cmp::Ordering;
@@ -23,8 +23,7 @@ use crate::system::{Action, Application, Envelope, Event, Interned, Knowledge, P
 
 pub use crate::register::Value;
 
-/// The application: it has each proposer propose a value. The parameters say what
-/// they may do.
+/// The application, which asks each proposer to propose a value, as the parameters allow.
 #[derive(Clone, Debug)]
 pub struct Clients(pub Parameters);
 
@@ -36,12 +35,12 @@ impl Deref for Clients {
     }
 }
 
-/// The outputs that the application has received: chosen values, and the processes that reported them. There should be one value.
+/// The outputs that the application has received. All should report the same chosen value.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct View {
     /// The chosen values, with the processes that reported them.
     pub chosen: BTreeSet<(ProcessId, Value)>,
-    /// The history of the register that a decree is, if claims are about it: a proposal is a write, and a learner reads.
+    /// The decree's history as a register, if that is checked. Proposers write and learners read.
     pub history: Option<History>,
 }
 
@@ -51,7 +50,7 @@ impl View {
         self.chosen.iter().map(|(_, value)| *value).collect()
     }
 
-    /// A process has told this.
+    /// Records an output of a process.
     pub fn told(&mut self, process: ProcessId, output: &Output<Value>) {
         match output {
             Output::Chosen(value) => {
@@ -60,20 +59,19 @@ impl View {
                     history.answer(process.0, *value);
                 }
             }
-            // Nothing has changed.
             Output::Refused(_) => {}
         }
     }
 }
 
 impl Clients {
-    /// The value of a proposer. Values fall while ballots rise. If both rose, nobody would notice a proposer that adopts the
-    /// highest value, and not the value of the highest ballot.
+    /// A proposer's value. Values decrease as ballots increase, which exposes a proposer that
+    /// adopts the highest value instead of the value of the highest ballot.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
 
-    /// Those who know what is chosen: the last processes.
+    /// The learners, which have the highest process ids.
     fn learners(&self) -> impl Iterator<Item = ProcessId> + use<> {
         (self.processes() - self.learners..self.processes()).map(ProcessId)
     }
@@ -82,7 +80,7 @@ impl Clients {
         (0..self.proposers).map(ProcessId)
     }
 
-    /// The requests that may be made to a process in any order, each any number of times (`None`).
+    /// The requests that a process may receive in any order. Their counts are unlimited (`None`).
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
@@ -92,12 +90,12 @@ impl Clients {
         values.into_iter().map(propose).collect()
     }
 
-    /// A ballot's number among all, from 1.
+    /// A ballot's position in the order of all ballots, from 1.
     pub fn rank(&self, ballot: Ballot) -> u64 {
         (ballot.round - 1) * u64::from(self.proposers) + u64::from(ballot.proposer.0) + 1
     }
 
-    /// Whether a proposer that waits to campaign is kept from it, because there are no more ballots.
+    /// Whether the bound on ballots prevents a waiting proposer from campaigning.
     pub fn is_out_of_ballots(&self, process: ProcessId, knows: &State<Value>) -> bool {
         match knows {
             State::Proposer(proposer) => match &proposer.progress {
@@ -191,7 +189,7 @@ where
             Request::Propose(value) => Operation::Write(*value),
             Request::Read => Operation::Read,
         };
-        // A proposer proposes once, and is only asked again.
+        // Each proposer invokes one write. Its later requests are retries.
         if operation != Operation::Read && history.invoked(process.0) > 0 {
             return None;
         }
@@ -217,8 +215,8 @@ where
         usize::from(self.forgets_spent)
     }
 
-    /// A Prepare or an Accept is spent only if the proposer is past its ballot: whoever has promised it may come to promise
-    /// more, and to reject it.
+    /// A Prepare or an Accept is obsolete only once the proposer has left its ballot, because an
+    /// acceptor may still promise a higher ballot and then reject the message.
     fn is_past_for_sender(
         &self,
         _: usize,
@@ -227,7 +225,7 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // It will be rejected, and that will be late too.
+            // The Accept will be rejected, and the rejection will be obsolete too.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -261,7 +259,7 @@ where
         }
     }
 
-    /// What was proposed and accepted defines what is chosen.
+    /// The properties derive the chosen values from the recorded proposals and votes.
     fn is_recorded(&self, envelope: &Envelope<Message<Value>>) -> bool {
         matches!(
             envelope.message,
@@ -278,8 +276,8 @@ where
     }
 }
 
-/// Whether a proposer has begun a higher ballot for good, or will never again make such progress in this one: from
-/// there on it only goes forward, and a crash does not take it back to a phase.
+/// Whether a proposer has durably begun a higher ballot, or can never again satisfy `progress` in
+/// this ballot. A proposer never returns to an earlier phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,
@@ -295,7 +293,7 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// The same of a proposer with this on its disk, that knows this if it is up and has not ended.
+/// Like `is_past`, given the proposer's disk and, if it is still running, its volatile state.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

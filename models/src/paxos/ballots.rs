@@ -1,14 +1,14 @@
-//! Ballots by rank: states of Paxos that differ in the numbers of ballots only.
+//! Identifies Paxos states that differ only in their ballot numbers.
 //!
-//! Processes compare ballots, and take the next one of their own. So what a state means is the order of its ballots,
-//! and who owns which; their numbers mean nothing, but for one thing. A proposer that was rejected knows a ballot of
-//! the other's, and takes the next one of its own: between these two there is no ballot, whatever their numbers. One
-//! that starts, or starts again, knows none but its own last, and takes the next one *blindly*: whether that is above
-//! another's depends on how many ballots lie between. So such gaps are kept, but no larger than the number of blind
-//! steps that can still come.
+//! Processes only compare ballots and take their own next ballot. The order and the owners of
+//! ballots therefore determine a state's behaviour, with one exception. A rejected proposer takes
+//! its first ballot above the rival's, which leaves no gap. But a starting or restarting proposer
+//! knows only its own last ballot, and takes the next one *blindly*. Whether that ballot exceeds
+//! the rival's depends on the gap between them. Gaps are therefore preserved, but capped at the
+//! number of blind steps that can still occur.
 //!
-//! With three proposers that is not so: a rejected one takes a ballot above the one it heard of, and not knowing the
-//! third's, so gaps of any size would matter. Hence there are at most [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
+//! With three proposers, gaps of any size matter, because a rejected proposer may not know the
+//! third one's ballot. The limit is therefore [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ use super::properties::AnyPaxos;
 use crate::system::renumbering::{Faults, Numbering, Renaming};
 use crate::system::{Number, Process, SystemState};
 
-/// The same state with the lowest ballots that keep order, owners, and gaps as far as they matter.
+/// Renames ballots to the lowest ones that preserve their order, owners and relevant gaps.
 pub fn canonical<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -30,7 +30,8 @@ pub fn canonical<P: AnyPaxos>(
     model.renamed(state, &BallotNumbering, canonical_rounds)
 }
 
-/// The same state with all ballots raised by a round: another of its class, unless a proposer may take its first one.
+/// Raises all ballots by one round. The result is equivalent to `state`, unless a proposer may
+/// still take its first ballot.
 pub fn raised<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -38,7 +39,7 @@ pub fn raised<P: AnyPaxos>(
     model.renamed(state, &BallotNumbering, |numbers, _| raised_rounds(numbers))
 }
 
-/// The same, with gaps up to this size: [`canonical`] knows which.
+/// Like [`canonical`], but with an explicit limit on the size of gaps.
 pub fn canonical_with_gaps<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -49,7 +50,7 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// The number of a ballot is its round with its proposer. This kind in place of a proposer marks a
+/// A `Number` holds a ballot's round, with the proposer as its kind. This reserved kind marks a
 /// proposer that may take its first ballot, now or after a crash.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
 /// This kind marks a proposer that knows no ballot but its own.
@@ -145,7 +146,7 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     ballots
 }
 
-/// The canonical ballot for each of these.
+/// Maps each ballot to its canonical ballot.
 fn ranks(ballots: &BTreeSet<Ballot>, is_anchored: bool, gap_max: u64) -> BTreeMap<Ballot, Ballot> {
     let mut ranks = BTreeMap::new();
     let mut below: Option<(Ballot, Ballot)> = None;
@@ -163,7 +164,7 @@ fn ranks(ballots: &BTreeSet<Ballot>, is_anchored: bool, gap_max: u64) -> BTreeMa
     ranks
 }
 
-/// Whether a proposer in this state takes its next ballot knowing none but its own.
+/// Whether a proposer in this state takes its next ballot without knowing any rival's ballot.
 fn is_blind(state: Option<&State<Value>>) -> bool {
     match state {
         Some(State::Proposer(proposer)) => match &proposer.progress {

@@ -1,8 +1,8 @@
-//! What Paxos claims of fair runs where there are so many ballots and no more.
+//! Liveness properties of Paxos with a bounded number of ballots.
 //!
-//! A proposer that is alone takes a new ballot only when it comes up again: with more ballots than crashes it never
-//! runs out of them, so that nothing is owed to the bound. Two can use up any number between them, and what is claimed
-//! of them is what one ballot brings. `specs/paxos/Paxos.tla` has the same claims.
+//! A single proposer takes a new ballot only when it recovers, so the bound has no effect if there
+//! are more ballots than crashes. Two proposers can exhaust any bound, so their property covers
+//! only the progress of one ballot. `specs/paxos/Paxos.tla` has the same properties.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
@@ -22,12 +22,12 @@ properties! {
         title "A value is eventually learned (single proposer)",
         reason "The faults of this instance can use up the ballots, remove a quorum, or lose a \
                 vote that the learner never asks for.";
-    /// Progress of a ballot: what can keep it from a decision is a higher one.
+    /// Only a higher ballot can prevent a ballot from reaching a decision.
     pub BALLOT_DECIDES = "a ballot leads to a decision, or to a higher ballot",
         title "Every ballot leads to a decision or a higher ballot";
 }
 
-/// All claims, as if each were a theorem.
+/// All liveness properties, each marked as expected to hold.
 pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let properties = [
         Property::holds(
@@ -57,7 +57,7 @@ pub fn claims<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     properties.map(without_network).into()
 }
 
-/// The claims that apply under these parameters, with what is expected of them.
+/// The properties that apply under these parameters, with their expected verdicts.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_asynchronous = environment.timers == Timers::Asynchronous
@@ -78,7 +78,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
         .collect()
 }
 
-/// The fairness assumptions of the claims: only those that may be needed under these parameters.
+/// The fairness assumptions that the properties may need under these parameters.
 pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries(), System::timers()];
@@ -91,8 +91,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Reserves ballots for the time after stabilisation, and adds the property of progress under
-/// partial synchrony. The model has all ballots, and `unstable` has those for the time before.
+/// Reserves ballots for after stabilisation, and adds the progress property for partial synchrony.
+/// The model's bound covers all ballots. `unstable` bounds those before stabilisation.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
@@ -112,7 +112,7 @@ pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unst
     }
 }
 
-/// Whether a proposer that crashes again and again is left with a ballot.
+/// Whether a proposer still has a ballot left after the maximum number of crashes.
 fn has_ballots(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     !environment.recovery || parameters.ballots > u64::from(environment.crashes)
@@ -130,21 +130,21 @@ fn has_quorum(parameters: &Parameters) -> bool {
     environment.recovery || needed.into_iter().all(|needed| left >= needed)
 }
 
-/// Whether a learner hears of what it has missed or forgotten: it asks, or votes are still there, or will be.
+/// Whether a learner can recover missed or forgotten votes, by inquiring or from the network.
 fn is_heard(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let is_lossy = match environment.network {
-        // The vote must be lost, and what asked for it, which would be received again.
+        // Both the vote and its Accept must be lost, because the Accept could be redelivered.
         NetworkKind::Set => environment.drops > 1,
-        // A message is gone when it has arrived, and may go with its sender.
+        // Delivery consumes a message, and a crash may lose the sender's messages.
         NetworkKind::Bag | NetworkKind::Fifo => environment.drops > 0 || crashes,
     };
     let forgets = crashes && environment.recovery;
     parameters.inquiries || !is_lossy || !forgets && parameters.learners == 1
 }
 
-/// Whether there is somebody, or will be again, who goes on with a proposal, and somebody who counts votes.
+/// Whether a proposer with a proposal and a learner are both running or able to recover.
 fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let recovers = model.environment().recovery;
     let proposes = state
@@ -154,7 +154,7 @@ fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) ->
     proposes && (recovers || live.any(|(_, knows)| matches!(knows, State::Learner(_))))
 }
 
-/// The last ballots of proposers that have any, on disk, counted from 0.
+/// The zero-based rank of each proposer's last durable ballot, if it has one.
 fn ballots<'a, P: AnyPaxos>(
     model: &'a Model<P>,
     state: &'a SystemState<P, Clients>,

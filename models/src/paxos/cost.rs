@@ -1,4 +1,4 @@
-//! What a decree costs, counted on the model.
+//! The cost of a decree, measured on the model.
 
 use quorate::paxos::{Progress, State};
 
@@ -9,17 +9,17 @@ use super::parameters::Parameters;
 use crate::cost::{CostReport, Counted, cost};
 use crate::system::SystemState;
 
-/// How many acceptors there are in the decree whose cost is told.
+/// The number of acceptors in the reported decree.
 pub const ACCEPTORS: u16 = 3;
 
 type Decree = SystemState<MutatedPaxos, Clients>;
 
-/// The costs of a decree with one proposer, one learner, and so many acceptors, any majority of which is a quorum. The first is
-/// in two phases, from the request on. The second is with a leader, as the proposer is then called, that holds its promises
-/// already. Delays are until the learner knows.
+/// Two cost reports for a decree with one proposer, one learner and majority quorums. The first
+/// covers both phases, starting at the request. The second assumes a leader that already holds its
+/// promises. Message delays count until the learner knows the value.
 ///
-/// The second is what each of a sequence of decrees costs: a leader asks for promises once, for all that are to come
-/// (Lamport 2001, §3).
+/// The second report is the cost per decree in a sequence, because a leader requests promises only
+/// once for all future decrees (Lamport 2001, §3).
 pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
     let parameters = Parameters {
         proposers: 1,
@@ -31,7 +31,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
         asks: |_, _| true,
         begins: |_: &Decree| true,
         ends: learner_knows,
-        // All but the acceptors share the node of the first of them.
+        // The proposer and the learner share the first acceptor's node.
         node: |protocol, process| {
             let mut acceptors = protocol.protocol.acceptors();
             acceptors
@@ -56,7 +56,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
     reports.collect()
 }
 
-/// Whether a quorum has promised, so that the proposer asks to accept.
+/// Whether a quorum has promised, so that the proposer is in phase 2.
 fn has_promises(state: &Decree) -> bool {
     state.live().any(|(_, knows)| match knows {
         State::Proposer(proposer) => matches!(proposer.progress, Progress::Accepting { .. }),
@@ -64,7 +64,7 @@ fn has_promises(state: &Decree) -> bool {
     })
 }
 
-/// Whether the learner, the last of the processes, has told what is chosen.
+/// Whether the learner, which is the last process, has output the chosen value.
 fn learner_knows(state: &Decree) -> bool {
     let mut told = state.view.chosen.iter();
     told.any(|(process, _)| process.index() + 1 == state.processes.len())

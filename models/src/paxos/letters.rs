@@ -1,4 +1,4 @@
-//! People see the values of Paxos as letters, because numbers look like process ids.
+//! Displays Paxos values as letters, because numbers look like process ids.
 
 use std::any::Any;
 use std::fmt::{self, Debug, Write};

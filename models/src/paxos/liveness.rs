@@ -1,9 +1,10 @@
-//! What Paxos claims of fair runs: with one campaign at a time something is chosen; without, it need not be.
+//! Liveness of Paxos: a decision is guaranteed only if proposers campaign one at a time.
 //!
-//! Any number of ballots: states are taken for one that differ in the numbers of ballots only ([`super::ballots`]).
-//! That two proposers can reject each other for ever is *Paxos Made Simple*, §2.4. It must be so: no protocol that is
-//! safe in an asynchronous network decides in every fair run there, if one process may fail (Fischer, Lynch,
-//! Paterson: *Impossibility of distributed consensus with one faulty process*, JACM 32(2), 1985).
+//! Ballots are unbounded, and states that differ only in ballot numbers are equivalent
+//! ([`super::ballots`]). Two proposers can pre-empt each other forever (*Paxos Made Simple*, §2.4).
+//! This is unavoidable: if one process may fail, no safe asynchronous protocol decides in every
+//! fair run (Fischer, Lynch, Paterson: *Impossibility of distributed consensus with one faulty
+//! process*, JACM 32(2), 1985).
 
 use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
@@ -44,7 +45,7 @@ properties! {
         title "A value is eventually learned (stable leader)";
 }
 
-/// The claims that apply under these parameters.
+/// The properties that apply under these parameters.
 pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let properties = [
         Property::holds(AGREEMENT, scoped::views(All, agree)),
@@ -75,7 +76,7 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
             goal,
         );
         let livelock = Property {
-            // Nobody is there to thwart a proposer that is alone.
+            // A single proposer has no rival to pre-empt it.
             expected: parameters.proposers == 1,
             ..Property::holds(LIVELOCK, decides)
         };
@@ -107,7 +108,7 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
                         && follows(model, state, process)
                         && waits(state, process)
                 },
-                // A process that takes over the lead need not have a proposal, so the claim ends where the lead does.
+                // A new leader may have no proposal, so the obligation ends with the leadership.
                 |model: &Model<P>, state: &ModelState<P>, case| {
                     let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
@@ -117,13 +118,13 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
     }
 }
 
-/// The fairness assumptions of these claims.
+/// The fairness assumptions of these properties.
 pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     let environment = &parameters.environment;
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// The process that may wait for a decision, by the number of its case: proposers first, then learners.
+/// The process that a case checks. Proposers are numbered first, then learners.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();
@@ -134,7 +135,7 @@ pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> Pro
     ProcessId(u16::try_from(index).expect("few processes"))
 }
 
-/// Whether a process is up, wants to know what is chosen, and does not.
+/// Whether a running process is still waiting to learn the chosen value.
 pub(super) fn waits<P: AnyPaxos>(state: &SystemState<P, Clients>, process: ProcessId) -> bool {
     match state.processes[process.index()].state() {
         Some(State::Proposer(proposer)) => match proposer.progress {
@@ -161,20 +162,20 @@ fn has_proposal<P: AnyPaxos>(state: &SystemState<P, Clients>, process: ProcessId
     }
 }
 
-/// Whether a learner is up, or will be: if none is, for good, proposers never hear what is chosen.
+/// Whether a learner is up or will recover. Without one, proposers never learn the decision.
 fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let is_learner = |knows: &State<Value>| matches!(knows, State::Learner(_));
     model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
 }
 
-/// Whether the one whom all follow has a proposal.
+/// Whether the common leader has a proposal.
 fn leads<P: AnyPaxos>(state: &SystemState<P, Clients>) -> bool {
     state
         .leader()
         .is_some_and(|leader| has_proposal(state, leader))
 }
 
-/// Whether a process is the leader, or a learner: the other proposers do not try.
+/// Whether a process is the leader or a learner. The other proposers do not campaign.
 fn follows<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,

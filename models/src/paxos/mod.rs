@@ -38,14 +38,14 @@ pub fn clients(parameters: &Parameters) -> Clients {
     Clients(parameters.clone())
 }
 
-/// The protocol that these parameters describe, by the given rules. The parameters are valid.
+/// Builds the protocol with the given rules. The parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Paxos<Value, R> {
     let quorums = parameters.quorums().expect("valid parameters");
     let (proposers, learners) = (parameters.proposers.into(), parameters.learners.into());
     Paxos::with_rules(proposers, learners, quorums, rules).expect("valid parameters")
 }
 
-/// The model of a protocol under these parameters, and what is claimed of it.
+/// Builds the model of a protocol and its properties.
 pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     let of_fair_runs = bounded_liveness::properties(parameters);
@@ -65,7 +65,7 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
     checked
 }
 
-/// The model with any number of ballots, and what is claimed of it.
+/// Builds the model with unbounded ballots, and its properties.
 pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);

@@ -9,21 +9,21 @@ use super::{liveness, properties, protocol};
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
+/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
 pub type MutatedPaxos = Mutated<Paxos<Value, &'static dyn Rules>>;
 
-/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+/// The correct protocol with its mutants' type, so that generic code is compiled only once.
 pub fn unmutated(parameters: &Parameters) -> MutatedPaxos {
     Mutated::of(protocol(parameters, &Published as &dyn Rules))
 }
 
-/// A wrong Paxos.
+/// A mutant of Paxos.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
-/// Where its bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Paxos<Value, &'static dyn Rules>>;
 
 impl Mutant {
-    /// The wrong protocol.
+    /// Builds the protocol with this mutant's bug.
     pub fn protocol(&self, parameters: &Parameters) -> MutatedPaxos {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))

@@ -1,4 +1,4 @@
-//! Processes and messages of Paxos with other ballots in the place of theirs.
+//! Renames the ballots in Paxos processes and messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// These messages with each other ballot in the place of each of theirs, up to the highest round among them: of the same
-/// owners and in the same order. Round 0 is below all that are taken.
+/// All variants of these messages with renamed ballots, up to the highest round in `sent`. Owners
+/// and order are preserved. Round 0 is lower than any ballot that a proposer takes.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

@@ -11,7 +11,7 @@ use crate::instances::Instances;
 use crate::refinable::{Refinement, Restarts, Settles};
 use crate::system::{Environment, NetworkKind, PROCESSES_MAX};
 
-/// How many proposers there may be where there is any number of ballots: see [`ballots`](super::ballots).
+/// The maximum number of proposers if ballots are unbounded. See [`ballots`](super::ballots).
 pub const PROPOSERS_MAX: u16 = 2;
 
 /// The parameters of a model, each a flag on the command line.
@@ -105,7 +105,7 @@ impl Parameters {
     ///
     /// # Errors
     ///
-    /// If they need not intersect.
+    /// If the quorums are not guaranteed to intersect.
     pub fn quorums(&self) -> Result<Quorums, ConfigurationError> {
         let acceptors = usize::from(self.acceptors);
         let count = |wanted: u16| match wanted {
@@ -115,11 +115,11 @@ impl Parameters {
         Quorums::counts(acceptors, count(self.phase_1), count(self.phase_2))
     }
 
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         let processes = [self.proposers, self.acceptors, self.learners];
         let processes: usize = processes.into_iter().map(usize::from).sum();
@@ -183,8 +183,8 @@ impl Parameters {
         Ok(())
     }
 
-    /// The sets of processes that are interchangeable among themselves: acceptors, and learners that do not read. Ballots are ordered by the ids of
-    /// proposers.
+    /// The sets of interchangeable processes: acceptors, and learners that do not read. Proposers
+    /// are not interchangeable, because their ids order the ballots.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         let first = self.proposers + self.acceptors;
         let learners = match self.reads {
@@ -198,17 +198,17 @@ impl Parameters {
             .collect()
     }
 
-    /// How many processes there are. The parameters are valid.
+    /// The number of processes. The parameters must be valid.
     pub fn processes(&self) -> u16 {
         self.proposers + self.acceptors + self.learners
     }
 
-    /// Whether there is any number of ballots.
+    /// Whether the number of ballots is unbounded.
     pub fn is_unbounded(&self) -> bool {
         self.ballots == 0
     }
 
-    /// Whether all messages that were ever sent are there to be claimed about, unless they are spent.
+    /// Whether properties can inspect every message ever sent, except obsolete ones.
     pub fn keeps_proposals(&self) -> bool {
         self.environment.network == NetworkKind::Set && self.environment.drops == 0
     }

@@ -1,4 +1,4 @@
-//! What each message and each output of Paxos promises about the step that makes it.
+//! Conditions that a Paxos step must satisfy to send each message or produce each output.
 //!
 //! These properties restate the paper without [`quorate::paxos::Rules`].
 
@@ -132,7 +132,7 @@ fn forces_first<P: AnyPaxos>(step: &ProtocolStep<'_, P>) -> bool {
     !is_changed || !matches!(first, Some(Effect::Send { .. }))
 }
 
-/// A learner's latest vote of an acceptor, including the one that it receives.
+/// An acceptor's latest vote that the learner knows, including a vote received in this step.
 fn vote<P: AnyPaxos>(step: &ProtocolStep<'_, P>, acceptor: ProcessId) -> Option<Vote<Value>> {
     let State::Learner(Learner::Counting(votes)) = step.before else {
         return None;

@@ -1,4 +1,4 @@
-//! What Paxos claims of every state and every step: that one value is chosen, and why.
+//! Safety properties of Paxos: only one value is chosen, and the invariants that ensure it.
 //!
 //! P1, P2 and their refinements are those of Lamport: *Paxos Made Simple*, 2001, §2.2.
 
@@ -17,7 +17,7 @@ use crate::register::History;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
-/// Paxos, by whatever rules.
+/// Paxos, or one of its mutants.
 pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
     /// The acceptors, and which of them are a quorum.
     fn quorums(&self) -> &Quorums;
@@ -32,7 +32,7 @@ properties! {
     /// A value that is reported as chosen was proposed.
     pub VALIDITY = "validity: what is learned was proposed",
         title "Validity: only a proposed value is learned";
-    /// P2: whatever is ever chosen is one value.
+    /// P2: at most one value is ever chosen.
     pub CHOSEN_ONCE = "one value is chosen (P2)",
         title "At most one value is chosen (P2)";
     /// P2b: if a value is chosen, every higher ballot proposes it.
@@ -47,19 +47,19 @@ properties! {
     /// Promises never decrease, also across a crash.
     pub PROMISES_GROW = "promises never decrease",
         title "An acceptor's promised ballot never decreases";
-    /// A recovery finds what its process believed durable.
+    /// Recovery restores the state that the process considered durable.
     pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
         title "Recovery restores exactly the durable state";
     /// A value that is reported as chosen was chosen.
     pub LEARNED_IS_CHOSEN = "what is learned is chosen",
         title "Only a chosen value is learned";
-    /// A proposer gives way to what others have chosen, or may have.
+    /// A proposer adopts another proposer's value, because that value may have been chosen.
     pub ADOPTS = "a proposer proposes another's value",
         title "A proposer adopts another proposer's value";
-    /// A decree is a register that is written once.
+    /// A decree behaves as a linearizable write-once register.
     pub LINEARIZABLE = "a register that is a decree is linearizable",
         title "A decree is a linearizable write-once register";
-    /// Something is chosen.
+    /// A value is chosen in some run.
     pub CHOSEN = "a value is chosen";
     pub(super) LEARNED = "a value is learned";
     REJECTED = "a proposer is rejected";
@@ -96,7 +96,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
             scoped::processes(Any, is_rejected),
         ));
     }
-    // There every message that was ever sent is still there, unless it is spent.
+    // A set network without drops keeps every message until it is obsolete.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(CHOSEN_ONCE, scoped::recorded(All, is_chosen_once)),
@@ -139,15 +139,15 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
     properties
 }
 
-/// Whether all tell the same.
+/// Whether all processes report the same value.
 pub(super) fn agree<P: AnyPaxos>(_: &Model<P>, view: &View) -> bool {
     view.values().len() <= 1
 }
 
-/// Messages in flight. The Accept and Accepted messages among them are all that were ever sent.
+/// The messages in flight, which include every Accept and Accepted ever sent.
 type Sent = [Interned<Envelope<Message<Value>>>];
 
-/// All proposals that were ever sent: by ballot.
+/// The ballot and value of every proposal ever sent.
 fn proposals(sent: &Sent) -> impl Iterator<Item = (Ballot, Value)> + '_ {
     sent.iter().filter_map(|envelope| match &envelope.message {
         Message::Accept { ballot, value } => Some((*ballot, *value)),
@@ -155,7 +155,7 @@ fn proposals(sent: &Sent) -> impl Iterator<Item = (Ballot, Value)> + '_ {
     })
 }
 
-/// The ballots in which something was chosen, in order, and what: a quorum has accepted it, at whatever time.
+/// The proposals that a quorum has ever accepted, in ballot order.
 pub fn chosen<P: AnyPaxos>(model: &Model<P>, state: &ModelState<P>) -> Vec<(Ballot, Value)> {
     chosen_by(model, &state.network.in_flight().collect::<Vec<_>>())
 }
@@ -224,7 +224,7 @@ fn answers_are_durable<P: AnyPaxos>(
     }
 }
 
-/// On disk; and a process that comes up believes what is there.
+/// The promise never decreases on disk or in memory. A recovery starts from the promise on disk.
 pub(super) fn promises_grow<P: AnyPaxos>(before: &Process<P>, now: &Process<P>) -> bool {
     let knows = match now.state() {
         Some(State::Acceptor(acceptor)) => acceptor.promised,

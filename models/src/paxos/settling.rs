@@ -1,4 +1,4 @@
-//! The goal of Paxos after any faults on an unreliable network.
+//! The liveness goal of Paxos on an unreliable network, once faults end.
 
 use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;

@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: ballots, promises and accepted values, by the names of *Paxos Made Simple*.
+//! The Explorer's display of ballots, promises and votes, in the terms of *Paxos Made Simple*.
 
 use std::fmt::Debug;
 
@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use quorate_checker::shown::Fact;
 use quorate_checker::words::words;
 
-/// The facts of a process that is up. `name` is the name of any process.
+/// The facts that the Explorer shows for a running process. `name` maps process ids to names.
 pub fn facts<V: Debug>(name: &dyn Fn(ProcessId) -> String, state: &State<V>) -> Vec<Fact> {
     let or_nothing = |value: Option<String>| value.unwrap_or_else(|| "nothing".to_owned());
     match state {

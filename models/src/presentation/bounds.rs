@@ -1,11 +1,11 @@
-//! The bounds of an instance in words. A model names its sizes, and this adds the environment.
+//! Describes an instance's bounds. Each model gives its sizes; this module adds the environment.
 
 use itertools::Itertools;
 use serde_json::Value;
 
 /// The bounds of an instance.
 pub(crate) struct Bounds {
-    /// The main ones, for a line of the summary.
+    /// The main bounds, for the summary line.
     pub brief: String,
     pub full: String,
 }
@@ -26,13 +26,13 @@ impl<'a> Sizes<'a> {
         }
     }
 
-    /// Adds a parameter that counts this noun, also to the summary.
+    /// Adds a parameter's count with its noun to both the full text and the summary.
     pub fn main(self, parameter: &str, noun: &str) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.briefly(text.clone()).note(text)
     }
 
-    /// Adds a parameter that counts this noun.
+    /// Adds a parameter's count with its noun to the full text only.
     pub fn other(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, noun, |count| count)
     }
@@ -89,7 +89,7 @@ impl<'a> Sizes<'a> {
     }
 }
 
-/// The faults of an instance, and where its environment is kinder than an unreliable network.
+/// An instance's faults, and any assumptions that are stronger than an unreliable network.
 fn environment_briefly(parameters: &Value) -> Vec<String> {
     let network = parameters["network"].as_str();
     let mut parts = Vec::from_iter(match parameters["any_restarts"] == true {

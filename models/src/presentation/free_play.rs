@@ -8,14 +8,13 @@ use serde_json::Value;
 pub(crate) const TERMS: u32 = 1_000_000;
 /// The models count requests in one byte.
 pub(crate) const REQUESTS: u8 = u8::MAX;
-/// The operations per client where each step checks the whole history, which takes exponential time
-/// at worst.
+/// The operations per client if each step checks the whole history, in up to exponential time.
 pub(crate) const OPERATIONS: usize = 16;
 
 /// Each partition is an action, and n processes have 2<sup>n-1</sup>-1 of them.
 const PARTITIONED_MAX: u64 = 9;
 
-/// A model's part of its free play. See [`FreePlay`] for the texts.
+/// A model's free-play settings. See [`FreePlay`] for the texts.
 #[derive(Default)]
 pub(crate) struct Play {
     pub processes: u64,
@@ -25,7 +24,7 @@ pub(crate) struct Play {
 }
 
 impl Play {
-    /// The sum of those of these parameters that the model has.
+    /// Sums the named parameters, skipping any that the model lacks.
     pub fn sum(parameters: &Value, names: &[&str]) -> u64 {
         let counts = names.iter().filter_map(|name| parameters[name].as_u64());
         counts.fold(0, u64::saturating_add)

@@ -63,7 +63,7 @@ pub(crate) fn new(
     presentation
 }
 
-/// The line of the summary that the models with an abstract protocol share.
+/// The summary line for the refinement check.
 pub(crate) fn refinement() -> Headline {
     Headline::holds(
         quorate_system::refinement::REFINES,

@@ -23,7 +23,7 @@ macro_rules! properties {
 }
 pub(crate) use properties;
 
-/// What people read about a property or a fairness assumption.
+/// The display text of a property or a fairness assumption.
 #[derive(Clone, Copy)]
 pub(crate) struct Title {
     name: &'static str,
@@ -54,8 +54,8 @@ impl Title {
 /// The titles of one model.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
-    /// The model's own reasons, which take precedence. The key is a property, or the model's name
-    /// for all other properties.
+    /// Model-specific reasons, which take precedence. Each key is a property name. The model's name
+    /// as a key sets the default for all other properties.
     reasons: &'static [(&'static str, &'static str)],
     texts: OnceLock<(String, String)>,
 }

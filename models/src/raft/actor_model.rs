@@ -1,6 +1,6 @@
 //! Raft in Stateright's `ActorModel`.
 //!
-//! The package `quorate-actors` supersedes this module, which stays for released programs.
+//! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 
 #![expect(deprecated, reason = "this module is deprecated too")]
 
@@ -22,11 +22,11 @@ use crate::system::Application;
 
 /// The servers as actors, and the application above them.
 pub type Actors = ActorModel<ProcessActor<Raft<Register>>, Clients>;
-/// Their states.
+/// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Raft<Register>>>;
 
-/// The servers as actors, and what is claimed of them: a duplicating network, asynchronous timers, requests in any
-/// order, and nothing else.
+/// Builds the actor model and its properties. The environment has only a duplicating network,
+/// asynchronous timers and requests in any order.
 pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     let clients = clients(parameters);
     let protocol = protocol(parameters, Published);
@@ -88,7 +88,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// The leaders and the committed entries that the application was told of, read off the actors. [`proposed`] has the proposals.
+/// Collects the reported leaders and committed entries from the actors. See also [`proposed`].
 pub fn view(clients: &Clients, state: &ActorsState) -> View {
     let mut view = View::default();
     for (server, actor) in (0..).map(ProcessId).zip(&state.actor_states) {
@@ -99,7 +99,7 @@ pub fn view(clients: &Clients, state: &ActorsState) -> View {
     view
 }
 
-/// The proposals that the application has made, each once, read off the actors too.
+/// Collects the application's proposals from the actors. Each is counted once.
 pub fn proposed(clients: &Clients, state: &ActorsState) -> BTreeMap<Proposal<u8>, u8> {
     let timers = state.timers_set.iter().flat_map(|timers| timers.iter());
     let left: Vec<&Request<Register>> = timers

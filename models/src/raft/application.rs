@@ -1,4 +1,4 @@
-//! The application above Raft: a register, its clients, and what they have been told.
+//! The application on Raft: a register, its clients, and the outputs that they have received.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
@@ -25,11 +25,11 @@ use crate::system::{
     Timers,
 };
 
-/// The number of the rule by which requests are spent that are rejected, once their sender is in the last term. By the one before, late responses are.
+/// The rule that discards rejected requests once their sender is in the last term. Rule 0 discards
+/// late responses.
 const REJECTED: usize = 1;
 
-/// The application: clients that write and read a register, and somebody who has logs compacted. The parameters say what
-/// they may do.
+/// The application, which writes and reads a register and compacts logs, as the parameters allow.
 #[derive(Clone, Debug)]
 pub struct Clients(pub Parameters);
 
@@ -46,31 +46,30 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// The committed entries: at each index the terms of the entries that were reported there, each with the lowest term of a
-    /// server that reported it. There should be one at each index.
+    /// For each index, the terms of the entries reported as committed there, each with the lowest
+    /// term of a reporting server. Each index should have only one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made, except by persistent clients. Refused ones do not count, unless requests are made in any
-    /// order.
+    /// How often each proposal was made, except by persistent clients. Refused ones do not count,
+    /// unless requests are made in any order.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
-    /// Of persistent clients: what was proposed to the leader of which term.
+    /// Each proposal of a persistent client, with the term of the leader that received it.
     pub asked: BTreeSet<(Proposal<u8>, Term)>,
     /// The tickets of the reads that were requested and not refused.
     pub reads: BTreeSet<Ticket>,
     /// How many snapshots were made.
     pub snapshots: u8,
-    /// The servers that were asked to take a snapshot, and not to compact their logs since.
+    /// The servers that were asked to take a snapshot, but not yet to compact their logs.
     pub taking: ProcessSet,
     /// The number of requested leadership transfers.
     pub transfers: u8,
     /// The sessions of the clients that write.
     pub sessions: BTreeMap<Ticket, Index>,
-    /// The history of the register, if clients write in sessions. The clients that write have the first numbers, those that read
-    /// the next.
+    /// The register's history, if clients use sessions. Writers are numbered before readers.
     pub history: Option<History>,
 }
 
 impl View {
-    /// A server has released an output.
+    /// Records an output of a server.
     pub(super) fn told(
         &mut self,
         clients: &Clients,
@@ -93,7 +92,7 @@ impl View {
                 self.answered(Some(u64::from(clients.commands) + ticket), *reply);
             }
             Output::Refused { request, .. } => match request {
-                // In any order each is asked once, whatever it says.
+                // In this mode, each server gets its request only once, even if it refuses.
                 Request::Propose(_) if clients.requests == RequestOrder::Any => {}
                 Request::Propose(entries) => entries.iter().for_each(|entry| self.refused(entry)),
                 Request::Read(reads) => reads.iter().for_each(|(ticket, ())| {
@@ -110,7 +109,7 @@ impl View {
         self.leaders.values().all(|led| led.len() == 1)
     }
 
-    /// Whether entries of one term were committed at each index.
+    /// Whether all entries committed at the same index have the same term.
     pub fn has_one_entry_an_index(&self) -> bool {
         self.committed.values().all(|terms| terms.len() == 1)
     }
@@ -143,7 +142,7 @@ impl View {
         (0..commands).all(|client| self.has_answer(client))
     }
 
-    /// Whether a client that reads has been answered. Their numbers follow those of the writers.
+    /// Whether a reader has received a response. Readers are numbered after writers.
     pub(crate) fn has_read(&self, commands: u8, reads: u8) -> bool {
         (commands..commands.saturating_add(reads)).any(|client| self.has_answer(client))
     }
@@ -166,7 +165,7 @@ impl View {
         proposed.map(|(origin, _)| origin)
     }
 
-    /// How often this was proposed, but for what was refused.
+    /// The number of times that an entry was proposed, excluding refusals.
     fn times(&self, entry: &Proposal<u8>) -> u8 {
         self.proposed.get(entry).copied().unwrap_or(0)
     }
@@ -177,7 +176,7 @@ impl View {
         led.find_map(|(term, servers)| servers.contains(server).then_some(*term))
     }
 
-    /// Whether this was proposed to this server, as the leader that it was last.
+    /// Whether the entry was proposed to this server in the last term that it led.
     fn was_asked(&self, server: ProcessId, entry: &Proposal<u8>) -> bool {
         let term = self.last_led(server);
         term.is_some_and(|term| self.asked.contains(&(entry.clone(), term)))
@@ -190,7 +189,7 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// The request that may be made to a server once, in any order; `None` if there is no command for it.
+    /// A server's single request if requests come in any order. `None` if it has no command.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -201,7 +200,7 @@ impl Clients {
     /// The proposals that may be made next.
     fn entries(&self, view: &View) -> Vec<Proposal<u8>> {
         if self.proposals == 0 {
-            // One after the other; a refused one again.
+            // Commands are proposed in order, and a refused command is retried.
             let mut commands = (1..=self.commands).map(|command| Proposal::Command {
                 origin: None,
                 command,
@@ -267,7 +266,7 @@ impl Clients {
         !self.is_absent(server) && (environment.recovery || process.is_up())
     }
 
-    /// Whether a term is so far ahead of the last server that nobody campaigns for a higher one.
+    /// Whether a term is so far ahead of the slowest server that no higher term may begin.
     pub fn is_far_ahead<P>(
         &self,
         environment: &Environment,
@@ -290,7 +289,7 @@ impl Clients {
     }
 }
 
-/// Whether somebody leads, or has led: then there is the no-op that begins a leader's term.
+/// Whether any server has ever led, as shown by the no-op that begins a leader's term.
 pub fn somebody_has_led<P>(state: &SystemState<P, Clients>) -> bool
 where
     P: Protocol<State = State<Register>, Durable = Durable<Register>> + 'static,
@@ -309,9 +308,9 @@ fn client_id(ticket: Ticket) -> ClientId {
     ClientId(u128::from(ticket).to_le_bytes())
 }
 
-/// The id of a stranger.
+/// The id of a client that tries to use another client's session.
 const STRANGER: ClientId = ClientId([u8::MAX; 16]);
-/// The command of a stranger.
+/// The command that `STRANGER` sends.
 pub const FORGED: u8 = u8::MAX;
 
 /// The first command of a session.
@@ -514,7 +513,7 @@ where
     }
 
     fn told(&self, view: &View, process: ProcessId, output: &Output<Register>) -> Option<View> {
-        // Which terms there were is no part of what states of any number of terms have in common.
+        // Unbounded terms are renamed, so the view must not record them.
         if self.terms == 0 {
             return None;
         }
@@ -583,7 +582,7 @@ where
         }
     }
 
-    /// The keys tell who may be elected, and where in which term each command was appended.
+    /// The keys distinguish the electable servers, and the index and term of each appended command.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -601,7 +600,7 @@ where
         }
     }
 
-    /// The weight puts a server's term and log before the size of the view.
+    /// The factor makes a server's term and log outweigh the size of the view.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -635,7 +634,7 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // Once campaigns come one at a time, no term gets far ahead before somebody leads.
+            // With one campaign at a time, a leader is elected before any term gets far ahead.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

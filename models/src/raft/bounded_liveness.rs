@@ -1,8 +1,8 @@
-//! What Raft claims of fair runs in which faults come to an end: whatever happened before, one server comes to lead for
-//! good, and all that are up have what is committed.
+//! Liveness of Raft once faults end: one server eventually leads permanently, and all running
+//! servers eventually have every committed entry.
 //!
-//! There are so many terms before that moment, and so many more after it, that claims do not depend on the bound: where a
-//! run would need one more, the answer is *inconclusive*.
+//! Terms are bounded separately before and after faults end. If a run needs another term, the
+//! result is *inconclusive*, so no verdict depends on the bound.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Request, Role};
@@ -35,7 +35,7 @@ properties! {
         title "client retries at each leader";
 }
 
-/// The claims that apply under these parameters: where those that stay up are a quorum.
+/// The properties that apply under these parameters. They require a quorum to stay up.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     if !environment.stabilises || !parameters.has_quorum() {
@@ -74,7 +74,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ),
     ];
     if parameters.reads > 0 {
-        // The number of reads is bounded, so none is pending in the end.
+        // The number of reads is bounded, so eventually none is pending.
         properties.push(claim(
             ANSWERS_READS,
             Condition::eventually_always(|_: &Model<P>, state: &ModelState<P>| {
@@ -105,8 +105,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     properties
 }
 
-/// The fairness assumptions of the claims. Timers are accurate in the end: they fire where all else has come to rest. Persistent
-/// clients propose to each leader until they are answered.
+/// The fairness assumptions. Timers are eventually accurate: they fire only when the system is
+/// idle. Persistent clients propose to each leader until they receive a response.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![
@@ -147,7 +147,7 @@ fn server_and_command<P: AnyRaft>(state: &ModelState<P>, case: usize) -> (Proces
     (server(case % servers), command)
 }
 
-/// Whether one leads, and all others that are up know it.
+/// Whether there is a leader that all other running servers follow.
 fn all_follow_one<P: AnyRaft>(state: &ModelState<P>) -> bool {
     let mut leaders = state
         .live()
@@ -162,14 +162,14 @@ fn all_follow_one<P: AnyRaft>(state: &ModelState<P>) -> bool {
     })
 }
 
-/// Whether a server is up and does not have all that is committed.
+/// Whether a running server lacks a committed entry.
 fn lags<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
     let committed: Index = state.view.committed.keys().max().copied().unwrap_or(0);
     let knows = state.processes[server.index()].state();
     knows.is_some_and(|knows| knows.commit < committed)
 }
 
-/// Whether a server leads and has entries that somebody who is up does not know to be committed.
+/// Whether a server leads and has entries that some running server has not committed.
 pub(super) fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
     let knows = state.processes[server.index()].state();
     let leads = knows.filter(|knows| matches!(knows.role, Role::Leader(_)));
@@ -177,7 +177,7 @@ pub(super) fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: Process
     last.is_some_and(|last| state.live().any(|(_, knows)| knows.commit < last))
 }
 
-/// Whether a server would campaign, but for the bound.
+/// Whether only the bound on terms prevents a server from campaigning.
 pub(super) fn is_out_of_terms<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let clients = model.application();
     let terms = clients.terms + clients.terms_left;

@@ -1,8 +1,8 @@
 //! Raft against the [adversary](crate::adversary) of the CAP theorem.
 //!
-//! A minority campaigns for ever, in one term after the other. So states are taken for one that differ in the numbers of terms only, as
-//! for [elections](super::terms). Since the two sides of the cut never hear of each other again, the terms of each are a matter of its own,
-//! and what they send across is lost.
+//! A minority campaigns forever, so states that differ only in term numbers are treated as
+//! equivalent, as for [elections](super::terms). The partition is permanent and drops all messages
+//! across it, so each side's terms are renamed independently.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{Output, Proposal, Register, Request, Role, State, Term};
@@ -15,7 +15,7 @@ use super::terms::Terms;
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{Application, Renumbering, System, SystemState};
 
-/// Attacks three wrong servers in every way.
+/// Runs every attack on a three-server cluster of the mutant.
 pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
     attack(&Clients, || mutant.protocol(&Parameters::default()))
 }
@@ -41,7 +41,7 @@ impl<P: AnyRaft> Served<P> for Clients {
 
     fn answer(&self, _: Access, output: &Output<Register>) -> Option<Answer> {
         match output {
-            // All entries before it were committed before the cut.
+            // This must be the write, because earlier entries were committed before the partition.
             Output::Committed { .. } => Some(Answer::Written),
             Output::Answered { reply: 0, .. } => Some(Answer::Initial),
             Output::Answered { .. } => Some(Answer::Other),
@@ -50,7 +50,7 @@ impl<P: AnyRaft> Served<P> for Clients {
         }
     }
 
-    /// Somebody leads, and has committed its first entry.
+    /// Whether a leader has committed its first entry.
     fn are_ready(&self, servers: &[&State<Register>]) -> bool {
         let mut servers = servers.iter();
         servers.any(|server| {
@@ -68,7 +68,7 @@ impl<P: AnyRaft> Served<P> for Clients {
     }
 }
 
-/// The same state with canonical terms. The cut stays, so each side of it has terms of its own.
+/// Canonicalises the terms on each side of the permanent partition independently.
 pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     system: &System<P, A>,
     state: &SystemState<P, A>,
@@ -90,7 +90,7 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     });
     system.renumbered(
         state,
-        // A message across the cut never arrives: its terms are its sender's.
+        // A message across the partition never arrives, so it uses its sender's renaming.
         |server| &names[usize::from(is_beyond(server))],
         |process, names| T::renamed_process(process, &mut |kind, term| names.name(kind, term)),
         |message, names| T::renamed_message(message, &mut |kind, term| names.name(kind, term)),

@@ -1,7 +1,8 @@
 //! The deliveries that restart the election timer (Figure 2, "Rules for Servers").
 //!
 //! The models have no clock, so a restart changes no state. Accurate timers simply assume that a
-//! leader's heartbeats keep its followers from campaigning. This property checks that the code agrees.
+//! leader's heartbeats keep its followers from campaigning. This property checks that the code
+//! agrees.
 
 use quorate::protocol::Effect;
 use quorate::raft::{Message, Register, Role, State, Timer};

@@ -241,7 +241,7 @@ impl Declaration for RaftEntry {
     }
 
     fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
-        // Each server may campaign once in vain.
+        // Each server may lose one election.
         let own = format!(
             "--terms-left {} --heartbeats true",
             parameters.servers.saturating_add(1)
@@ -340,7 +340,7 @@ pub(crate) fn with_workload(sizes: Sizes<'_>) -> Sizes<'_> {
         .other("transfers", "transfer")
 }
 
-/// The free play that every model of Raft has.
+/// The free-play settings that all Raft models share.
 pub(crate) fn play(parameters: &Value) -> Play {
     let commands = match parameters["proposals"] == 0 {
         true => REQUESTS.into(),

@@ -1,8 +1,8 @@
-//! What is interesting and does happen: the situations that the paper draws, and those that its rules are for. A model in
-//! which they did not come about would claim little.
+//! Reachability properties for the situations that the Raft paper illustrates or guards against. A
+//! model that never reached them would check little.
 //!
-//! Each is claimed of the instances that are named here, as they are: of other parameters nothing is said. The situations that
-//! Multi-Paxos has too are in `logs/situations.rs`.
+//! Each property applies only to the named instances with unchanged parameters. Situations shared
+//! with Multi-Paxos are in `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -52,17 +52,17 @@ properties! {
         title "A re-elected leader with a pending read gets a stale response";
 }
 
-/// An event: what it is, and in which instances it happens.
+/// An event, and the instances that must reach it.
 #[derive_where(Debug)]
 pub struct Event<M: stateright::Model> {
-    /// That it happens. The name has the section or the figure of the paper.
+    /// The reachability property. Its name cites the section or figure of the paper.
     pub property: Property<M>,
     /// The names of the instances in which the event happens.
     pub instances: &'static [&'static str],
 }
 
-/// The claims that events happen under these parameters: none unless a named instance has the same parameters, apart from
-/// symmetry and the framework.
+/// The reachability properties for these parameters. The result is empty unless a named instance
+/// has the same parameters, apart from symmetry and the framework.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
@@ -70,7 +70,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // A set network has every run of the short links on which Figure 8 is named.
+    // The Figure 8 instance has short FIFO links, and a set network allows all of its runs.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -88,7 +88,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     happen.map(|event| event.property).collect()
 }
 
-/// All of them.
+/// All events.
 pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     let event = |name, condition, instances| Event {
         property: without_network(Property::holds(name, condition)),
@@ -239,7 +239,7 @@ fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> b
     })
 }
 
-/// Whether this holds of a leader's log and the log of one who follows it.
+/// Whether the predicate holds for the logs of a leader and one of its followers.
 fn of_a_follower<P: AnyRaft>(
     one: &Process<P>,
     other: &Process<P>,
@@ -319,14 +319,14 @@ fn what_a_majority_has_is_overwritten<P: AnyRaft>(
         })
 }
 
-/// Whether in this step a server installs a snapshot of which this holds: with the log that it had.
+/// Whether a server installs a snapshot in this step, and `holds` accepts its old log and snapshot.
 fn installs<P: AnyRaft>(
     before: &Process<P>,
     now: &Process<P>,
     holds: impl Fn(&Log<u8>, Position) -> bool,
 ) -> bool {
     both(before, now).is_some_and(|(before, now)| {
-        // What a server compacts itself it has committed.
+        // A server compacts only committed entries, so a longer snapshot was received.
         let snapshot = now.log.before();
         snapshot.index > before.commit && holds(&before.log, snapshot)
     })
@@ -363,7 +363,6 @@ fn an_earlier_answer_comes_to_a_read_that_waits<P: AnyRaft>(
         .is_some_and(|(knows, leader)| !leader.reads.is_empty() && term < knows.term && round > 0)
 }
 
-/// The indexes of a log's entries.
 fn indexes(log: &Log<u8>) -> impl Iterator<Item = Index> + use<> {
     log.before().index + 1..=log.last().index
 }

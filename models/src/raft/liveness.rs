@@ -1,8 +1,8 @@
-//! What Raft claims of fair runs: with one campaign at a time somebody is elected; without, nobody need be.
+//! Liveness of elections: a leader is guaranteed only if servers campaign one at a time.
 //!
-//! Elections alone, with any number of terms: states are taken for one that differ in the numbers of terms only
-//! ([`super::terms`]). Nobody campaigns once somebody has led, and what leaders send is lost: a claim about who is elected
-//! first is none the poorer.
+//! Terms are unbounded, and states that differ only in term numbers are equivalent
+//! ([`super::terms`]). Campaigns stop after the first successful election, and the leader's
+//! messages are dropped. Neither restriction affects properties of that first election.
 
 use super::Model;
 use super::application::somebody_has_led;
@@ -36,7 +36,7 @@ properties! {
                 for it.";
 }
 
-/// The claims that apply under these parameters.
+/// The properties that apply under these parameters.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded<P>>> {
     let environment = &parameters.environment;
     let is_elected = Condition::leads_to(
@@ -64,7 +64,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
                 ..Property::holds(ELECTED, is_elected)
             },
             false => Property {
-                // Whoever is alone has no rival.
+                // A single server cannot split the vote.
                 expected: parameters.servers == 1 && parameters.has_quorum(),
                 ..Property::holds(SPLIT_VOTES, is_elected).bounded(is_withheld)
             },
@@ -73,12 +73,12 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
     properties.map(without_network).map(on_classes).into()
 }
 
-/// The fairness assumptions of these claims.
+/// The fairness assumptions of these properties.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     Model::<P>::fairness_of_classes(&parameters.environment, parameters.needs_recovery())
 }
 
-/// Whether a server would campaign, but for the bound on how far ahead it may be.
+/// Whether a server is kept from campaigning only because its term is too far ahead.
 fn is_withheld<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let (clients, environment) = (model.application(), model.environment());
     let mut live = state

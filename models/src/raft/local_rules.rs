@@ -83,8 +83,8 @@ fn marks_only_committed_entries<P: AnyRaft>(process: &Process<P>) -> bool {
     (process.state()).is_none_or(|state| state.log.committed() <= state.commit)
 }
 
-/// Whether a server's state is the result of another's log, if that still has the entries. This
-/// checks a snapshot's contents even while no other server has the same commit index.
+/// Whether replaying `other`'s log gives `server`'s state, provided that the log has the entries.
+/// This checks a snapshot's contents even while no other server has the same commit index.
 fn replays<P: AnyRaft>(server: &Process<P>, other: &Process<P>) -> bool {
     let has_entries = |(server, other): &(&State<Register>, &State<Register>)| {
         other.log.before().index == 0 && other.commit >= server.commit

@@ -70,7 +70,7 @@ pub(crate) fn limits(parameters: &Parameters) -> Limits {
     }
 }
 
-/// The protocol that these parameters describe, by the given rules. The parameters are valid.
+/// Builds the protocol with the given rules. The parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R> {
     let extensions = Extensions {
         pre_vote: parameters.pre_vote,
@@ -85,7 +85,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
     raft.expect("valid parameters").with_extensions(extensions)
 }
 
-/// The model of a protocol under these parameters, and what is claimed of it.
+/// Builds the model of a protocol and its properties.
 pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     let mut of_fair_runs = bounded_liveness::properties(parameters);
@@ -117,7 +117,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     checked
 }
 
-/// The model of elections with any number of terms, and what is claimed of it.
+/// Builds the model of elections with unbounded terms, and its properties.
 pub fn unbounded_model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);

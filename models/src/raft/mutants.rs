@@ -20,21 +20,21 @@ use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
+/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
 pub type MutatedRaft = Mutated<Raft<Register, &'static dyn Rules>>;
 
-/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+/// The correct protocol with its mutants' type, so that generic code is compiled only once.
 pub fn unmutated(parameters: &Parameters) -> MutatedRaft {
     Mutated::of(protocol(parameters, &Published as &dyn Rules))
 }
 
-/// A wrong Raft.
+/// A mutant of Raft.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
-/// Where its bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Raft<Register, &'static dyn Rules>>;
 
 impl Mutant {
-    /// The wrong protocol.
+    /// Builds the protocol with this mutant's bug.
     pub fn protocol(&self, parameters: &Parameters) -> MutatedRaft {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
@@ -115,7 +115,7 @@ wrong_rule!(
     }
 );
 wrong_rule!(
-    /// Of five servers this and a majority that elects need have none in common; of three or four they have.
+    /// Two servers intersect every election quorum in a cluster of three or four, but not of five.
     CommitsWithTwo,
     fn is_quorum(
         &self,
@@ -313,8 +313,8 @@ wrong_rule!(
     }
 );
 
-/// A server that never comes to a higher term, and votes in any higher one, once. Its answer says its own term, so that
-/// nobody is elected.
+/// A server never adopts a higher term, but votes once in any higher term. Its response carries its
+/// own old term, so no leader is elected.
 #[derive(Clone, Copy, Debug)]
 struct NeverAdoptsTerm;
 
@@ -336,7 +336,7 @@ impl Rules for NeverAdoptsTerm {
 
 type Effects = Vec<Effect<Raft<Register, &'static dyn Rules>>>;
 
-/// A follower whose log does not agree with the leader's acknowledges that it does.
+/// A follower acknowledges entries even if its log does not match the leader's.
 fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::NotAppended {
@@ -353,7 +353,7 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server rejects what a leader has sent in an earlier term as it does entries of this one, and repeats the read round.
+/// A server rejects a stale leader's request as if it were current, and echoes the read round.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {
@@ -367,7 +367,7 @@ fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Ef
     })
 }
 
-/// A leader takes its own entries for durable at once.
+/// A leader counts its own entries as durable before they reach its disk.
 fn counts_itself_at_once(
     _: &State<Register>,
     now: &State<Register>,
@@ -379,7 +379,7 @@ fn counts_itself_at_once(
     effects
 }
 
-/// A leader sends the state machine of its snapshot, and no sessions.
+/// A leader omits the sessions from the snapshots that it sends.
 fn sends_no_sessions(_: &State<Register>, _: &State<Register>, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect
@@ -394,7 +394,7 @@ fn sends_no_sessions(_: &State<Register>, _: &State<Register>, mut effects: Effe
     effects
 }
 
-/// A server restores the state machine of its snapshot, and no sessions.
+/// A server loses the sessions when it restores its snapshot.
 fn restores_no_sessions(_: ProcessId, durable: &mut Durable<Register>) {
     let Some(snapshot) = &mut durable.snapshot else {
         return;
@@ -406,7 +406,7 @@ fn restores_no_sessions(_: ProcessId, durable: &mut Durable<Register>) {
     }
 }
 
-/// A server restores its snapshot, and not the entries behind it: as if the snapshot covered all that was committed when it was written.
+/// Recovery drops the entries after the snapshot, as if the snapshot covered all committed entries.
 fn restores_snapshot_alone(_: ProcessId, durable: &mut Durable<Register>) {
     let last = durable.log.last();
     if let Some(snapshot) = &mut durable.snapshot {
@@ -531,7 +531,7 @@ fn repeats_first_reply(
     effects
 }
 
-/// The effects without such messages.
+/// Removes the messages that match `is_unsent` from the effects.
 fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Effects {
     effects.retain(|effect| !matches!(effect, Effect::Send { message, .. } if is_unsent(message)));
     effects

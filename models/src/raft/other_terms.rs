@@ -1,4 +1,4 @@
-//! Processes and messages of Raft with other terms in the place of theirs.
+//! Renames the terms in Raft processes and messages.
 
 use itertools::Itertools;
 use quorate::protocol::{Driver, Protocol};
@@ -11,7 +11,7 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// These messages with each other term in the place of their own, up to the highest among them. Nobody is in term 0.
+/// Copies each message with every term from 0, which no server is in, to the highest in `sent`.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {
@@ -29,27 +29,27 @@ pub fn with_other_terms(
     renamed.unique().collect()
 }
 
-/// The owner of a term.
+/// The place in which a term occurs.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
-    /// A server's, or a message's.
+    /// The current term of a server or a message.
     Current,
-    /// An entry's.
+    /// The term of a log entry.
     OfEntry,
 }
 
-/// The new name of a term, by its owner.
+/// A function that maps a term of the given kind to its new value.
 pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
 /// Processes whose states, records and messages have terms in them.
 pub trait HaveTerms<P: Protocol> {
-    /// The terms that a process is in: that on its disk, and that which it knows if it is up.
+    /// A process's current term on disk and, if it is running, in memory.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
 
-    /// A process with other terms.
+    /// Renames the terms in a process.
     fn renamed_process(process: &Process<P>, rename: Rename<'_>) -> Process<P>;
 
-    /// A message with other terms.
+    /// Renames the terms in a message.
     fn renamed_message(message: &P::Message, rename: Rename<'_>) -> P::Message;
 }
 
@@ -94,7 +94,7 @@ pub(super) fn renamed_process<P: Like<Raft<Register>>>(
     }
 }
 
-/// The state of a server with other terms.
+/// Renames the terms in a server's volatile state.
 pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> State<M> {
     State {
         term: rename(Kind::Current, knows.term),
@@ -103,7 +103,7 @@ pub fn renamed_state<M: StateMachine>(knows: &State<M>, rename: Rename<'_>) -> S
     }
 }
 
-/// The contents of a server's disk with other terms.
+/// Renames the terms on a server's disk.
 pub fn renamed_durable<M: StateMachine>(durable: &Durable<M>, rename: Rename<'_>) -> Durable<M> {
     Durable {
         term: rename(Kind::Current, durable.term),
@@ -155,7 +155,7 @@ fn renamed_output(output: &Output<Register>, rename: Rename<'_>) -> Output<Regis
     output
 }
 
-/// A record with other terms.
+/// Renames the terms in a record.
 pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -> Record<M> {
     let mut record = record.clone();
     match &mut record {
@@ -166,7 +166,7 @@ pub fn renamed_record<M: StateMachine>(record: &Record<M>, rename: Rename<'_>) -
     record
 }
 
-/// A message with other terms.
+/// Renames the terms in a message.
 pub fn renamed_message<M: StateMachine>(message: &Message<M>, rename: Rename<'_>) -> Message<M> {
     let mut message = message.clone();
     match &mut message {

@@ -181,11 +181,11 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.servers == 0 {
             return Err("--servers must be at least 1".into());
@@ -255,7 +255,7 @@ impl Parameters {
         self.environment.validate(self.servers.into())
     }
 
-    /// The sets of servers that are interchangeable among themselves: all are.
+    /// The sets of interchangeable servers. All servers form one set.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         vec![(0..self.servers).map(ProcessId).collect()]
     }
@@ -280,12 +280,12 @@ impl Parameters {
         self.framework == Framework::ActorModel && self.environment.has_one_campaigner()
     }
 
-    /// Whether there is any number of terms.
+    /// Whether the number of terms is unbounded.
     pub fn is_unbounded(&self) -> bool {
         self.terms == 0
     }
 
-    /// Whether those that are up in the end are a quorum.
+    /// Whether the servers that eventually stay up form a quorum.
     pub fn has_quorum(&self) -> bool {
         let lost = match self.environment.recovery {
             true => 0,
@@ -294,13 +294,13 @@ impl Parameters {
         self.is_quorum_without(lost)
     }
 
-    /// Whether some server is connected with a quorum whose logs are no more up to date than its own.
+    /// Whether some server is connected to a quorum whose logs are no more up to date than its own.
     pub fn has_voters(&self) -> bool {
-        // The others reject the first server, and each of them has two votes: its own and that of the first.
+        // The lagging hub cannot win. Any other server gets two votes: its own and the hub's.
         !(self.hub && self.first_lags) || self.servers <= 3
     }
 
-    /// Whether those that are up while others are down may be no quorum, so that these have to come up again.
+    /// Whether crashes can leave less than a quorum running, so that progress needs a recovery.
     pub fn needs_recovery(&self) -> bool {
         let Environment {
             crashes, down_max, ..

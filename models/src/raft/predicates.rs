@@ -10,7 +10,7 @@ use quorate::raft::{
 
 use crate::system::{Envelope, Process};
 
-/// Raft with the state machine `M`, by any rules.
+/// Raft with the state machine `M`, or one of its mutants.
 pub(crate) trait RaftOf<M: StateMachine>:
     Protocol<State = State<M>, Durable = Durable<M>>
 {
@@ -68,7 +68,7 @@ pub(crate) fn indexed<C>(
         .map(|(index, (term, entry))| (index, term, entry))
 }
 
-/// Whether one log has all that another has, as far as neither is compacted.
+/// Whether `log` contains every entry of `other`, ignoring compacted entries.
 fn extends<C: Eq>(log: &Log<C>, other: &Log<C>) -> bool {
     let mut known = entries(log);
     let mut wanted = entries(other).filter(|(index, ..)| *index > log.before().index);
@@ -124,7 +124,7 @@ pub(crate) fn log_terms_grow<M: StateMachine, P: RaftOf<M>>(process: &Process<P>
     std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
-/// Whether two logs have different terms at every index from their first difference on, as far as neither is compacted.
+/// Whether two logs differ in term at every uncompacted index from their first difference on.
 fn match_up<C: Eq>(one: &Log<C>, other: &Log<C>) -> bool {
     let compacted = one.before().index.max(other.before().index);
     let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);
@@ -183,7 +183,7 @@ pub(crate) fn answers_are_durable<M: StateMachine, P: RaftOf<M>>(
         } => {
             durable.term > *term || durable.term == *term && durable.voted_for == Some(envelope.to)
         }
-        // In a later term a leader may have replaced them.
+        // A leader of a later term may have replaced the acknowledged entries.
         Message::Appended { term, matched, .. } => {
             durable.term > *term || durable.term == *term && durable.log.last().index >= *matched
         }

@@ -1,4 +1,4 @@
-//! What each message and each output of Raft promises about the step that makes it.
+//! Conditions that a Raft step must satisfy to send each message or produce each output.
 //!
 //! These properties restate the paper without [`quorate::raft::Rules`], so they expose a wrong
 //! step at once, long before it violates a property of Figure 3.
@@ -46,7 +46,7 @@ properties! {
         title "A client is answered only in the step that commits its entry";
 }
 
-/// Raft with the state machine `M`, by any rules.
+/// Raft with the state machine `M`, or one of its mutants.
 pub(crate) trait Server<M: StateMachine>:
     RaftOf<M> + Protocol<Message = Message<M>, Output = Output<M>> + 'static
 {
@@ -56,7 +56,7 @@ impl<M: StateMachine, P> Server<M> for P where
 {
 }
 
-/// Adds the promises. `voters` are those of the first membership.
+/// Adds the step properties. `voters` are the voters of the initial membership.
 pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     checked: &mut Claimed<System<P, A>>,
     voters: ProcessSet,
@@ -75,7 +75,7 @@ pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     promise(checked, REPLIES, replies_on_commit);
 }
 
-/// Adds the promise of CheckQuorum, for fixed members. `period` is in heartbeats.
+/// Adds the step property of CheckQuorum, for fixed members. `period` is in heartbeats.
 pub(super) fn add_check_quorum<P: AnyRaft>(
     checked: &mut Claimed<Model<P>>,
     servers: u16,
@@ -122,7 +122,7 @@ fn is_quorum<M: StateMachine, P: Server<M>>(
     })
 }
 
-/// Whether a log has these entries after `previous`, as far as it is not compacted.
+/// Whether a log has these entries after `previous`, ignoring compacted entries.
 fn has<C: Eq>(log: &Log<C>, previous: Position, sent: &Entries<C>) -> bool {
     let is_at = |index, term| index < log.begin().index || log.term(index) == Some(term);
     is_at(previous.index, previous.term)
@@ -206,7 +206,7 @@ fn is_elected<M: StateMachine, P: Server<M>>(
     }
 }
 
-/// The index up to which a leader knows a server's log to agree, and the server's latest read round.
+/// The leader's knowledge of a server: its match index and its latest read round.
 fn reported<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     server: ProcessId,

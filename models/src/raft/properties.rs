@@ -1,5 +1,4 @@
-//! What Raft claims of every state and every step: the five properties of Figure 3, over all that ever happened, and
-//! what they rest on.
+//! Safety of Raft: the five properties of Figure 3 over whole runs, and supporting invariants.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -20,7 +19,7 @@ use crate::register::History;
 use crate::system::scoped::{self, All, Any};
 use crate::system::{Disk, Envelope, NetworkKind, Process, SystemState, Timers};
 
-/// Raft, by whatever rules.
+/// Raft, or one of its mutants.
 pub trait AnyRaft: Like<Raft<Register>> + 'static {}
 impl<P: Like<Raft<Register>> + 'static> AnyRaft for P {}
 
@@ -30,20 +29,20 @@ properties! {
     /// At most one leader is ever elected in a term (§5.2).
     pub ELECTION_SAFETY = "Election Safety: at most one server leads a term",
         title "Election Safety: at most one leader per term";
-    /// A leader never overwrites or deletes entries of its log (§5.3): its log before a step is a prefix of its log after.
+    /// A leader never overwrites or deletes entries of its log (§5.3).
     pub LEADER_APPEND_ONLY = "Leader Append-Only: a leader only appends to its log";
     /// Logs with a common position are equal up to it (§5.3).
     pub LOG_MATCHING = "Log Matching: logs that share a position agree up to it",
         title "Log Matching: same index and term imply the same prefix";
-    /// In a log terms only grow: what is more up to date is then what ends in a later term.
+    /// Terms never decrease along a log, so a log that ends in a later term is more up to date.
     pub LOG_TERMS_GROW = "terms never decrease along a log";
     /// An entry that is committed in a term is in the log of every leader of a higher term (§5.4).
     pub LEADER_COMPLETENESS = "Leader Completeness: leaders of later terms have what is committed",
         title "Leader Completeness: later leaders have committed entries";
-    /// An entry that was once committed at an index is the only one ever (§5.4.3).
+    /// At most one entry is ever committed at each index (§5.4.3).
     pub STATE_MACHINE_SAFETY = "State Machine Safety: one entry is committed at an index",
         title "State Machine Safety: at most one entry commits per index";
-    /// Servers that have applied as much have the same state.
+    /// Servers that have applied the same number of entries have the same state.
     pub REPLICAS_AGREE = "who has applied as much has the same state",
         title "Servers at the same applied index have the same state";
     /// Terms never decrease, also across a crash.
@@ -52,20 +51,20 @@ properties! {
     /// A commit index never decreases while its server is up.
     pub COMMITS_GROW = "a commit index never decreases while its server is up",
         title "A running server's commit index never decreases";
-    /// A server sends a message of a term only once its disk has the term. Likewise it grants a vote, or acknowledges entries, only
-    /// once its disk has them.
+    /// A server sends a message of a term only once its disk has the term. Likewise it grants a
+    /// vote, or acknowledges entries, only once its disk has them.
     pub ANSWERS_ARE_DURABLE = "what a server has answered is on its disk",
         title "A server persists its state before it responds";
-    /// A recovery finds what its process believed durable.
+    /// Recovery restores the state that the process considered durable.
     pub RECOVERY_READS_BACK = "recovery reads back what was believed durable",
         title "Recovery restores exactly the durable state";
-    /// Clients that write in sessions, and read, have a register.
+    /// The history of reads and of writes in sessions is linearizable.
     pub LINEARIZABLE = "a register on the log is linearizable",
         title "The replicated register is linearizable";
-    /// A server whose answer confirms a leader for a read (thesis §6.4) had reached the leader's term when it answered.
+    /// A server confirms a read (thesis §6.4) only after it has reached the leader's term.
     pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
         title "Only servers that reached the leader's term confirm reads";
-    /// Read rounds are numbered anew in each term: a response confirms nothing that its leader has not asked in this one.
+    /// Read rounds restart in each term. A response confirms only a round begun in its own term.
     pub ROUNDS_BEGUN = "no response names a read round that its leader has not begun",
         title "Responses confirm only read rounds that the leader began";
     /// A session's command is applied once, however often it is sent.
@@ -77,7 +76,7 @@ properties! {
     /// Some server is elected.
     pub LEADS = "a leader is elected",
         reason "No server is connected to a majority that may vote for it.";
-    /// Something that a client proposed is committed.
+    /// A client's command is committed in some run.
     pub COMMITS = "a command is committed";
     SPLIT_VOTE = "a vote is split",
         title "Two candidates compete in the same term";
@@ -116,7 +115,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // A set without drops keeps every response, and only a buffered disk shows a lazy write.
+    // A set network without drops keeps every response. Only a buffered disk exposes a lazy write.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -124,7 +123,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::messages(All, answers_are_durable),
         ));
     }
-    // With accurate timers and no cut, one server campaigns at a time.
+    // With accurate timers and no partition, one server campaigns at a time.
     let has_rivals = !parameters.has_one_campaigner();
     let is_contested =
         has_rivals && (environment.timers != Timers::Accurate || environment.partitions > 0);
@@ -231,7 +230,6 @@ pub(super) fn leaders<P: AnyRaft>(
         .filter(|(_, knows)| matches!(knows.role, Role::Leader(_)))
 }
 
-/// The log of each server.
 pub(super) fn logs<P: AnyRaft>(state: &ModelState<P>) -> impl Iterator<Item = &Log<u8>> {
     state.processes().map(|(_, process)| log(process))
 }

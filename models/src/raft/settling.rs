@@ -1,4 +1,4 @@
-//! The goals of Raft after any faults on an unreliable network.
+//! The liveness goals of Raft on an unreliable network, once faults end.
 
 use quorate_checker::Property;
 

@@ -5,10 +5,10 @@ use quorate::raft::{Durable, Role, State, StateMachine};
 use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
 use quorate_checker::words::words;
 
-/// The facts of the server `me`, which is up, with what its disk has.
+/// The facts that the Explorer shows for the running server `me`, including its disk.
 pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -> Vec<Fact> {
     let role = match &state.role {
-        // Its indices stand below the log.
+        // The leader's indices are shown below the log.
         Role::Leader(_) => "leader".to_owned(),
         role => words(role),
     };
@@ -64,7 +64,7 @@ pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
     vec![Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2).")]
 }
 
-/// The number of a server, as the other texts have it.
+/// A server's display number, consistent with the other output.
 fn server(id: ProcessId) -> String {
     format!("server {}", id.index() + 1)
 }
@@ -81,7 +81,7 @@ fn log<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -
     let mut marks = vec![mark(state.commit, "commit".to_owned())];
     if let Role::Leader(leader) = &state.role {
         for (place, progress) in leader.progress.iter().enumerate() {
-            // The leader's own is unused.
+            // The leader's progress entry for itself is unused.
             if place != me.index() {
                 let number = place + 1;
                 marks.push(mark(

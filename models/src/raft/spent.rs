@@ -1,14 +1,14 @@
-//! Messages that can change nothing any more, whenever they arrive. Models forget them, and each search
-//! [checks](crate::system::System::check_forgetting) that they may.
+//! Obsolete (spent) messages, whose delivery can no longer have any effect. Models discard them,
+//! and each search [checks](crate::system::System::check_forgetting) that this is sound.
 //!
-//! Terms only grow, also across a crash. So a message is past for good once a server has come to a later term, and nobody
-//! responds to it with something new.
+//! Terms never decrease, even across a crash. Once a server has reached a later term, a message is
+//! therefore permanently obsolete, and causes no new response.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 
-/// Whether a response tells nothing to a server whose disk has come to this term: it is of an earlier one, or says nothing but its
-/// term; or it is a vote for a server that is no candidate any more.
+/// Whether a response has no effect on a server whose durable term is `term`. Such a response has
+/// an earlier term, conveys only its term, or is a vote for a server that is no longer a candidate.
 pub fn is_late<M: StateMachine>(
     message: &Message<M>,
     knows: Option<&State<M>>,
@@ -36,8 +36,8 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with this disk rejects a request, now and ever after. As long as there is no later term, the sender learns nothing
-/// from that.
+/// Whether a server with this disk will always reject a request. The rejection has no effect on the
+/// sender as long as there is no later term.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

@@ -1,5 +1,6 @@
-//! Claims about the [extensions](quorate::raft::Extensions) that keep a leader in office: a leader leads as long as a quorum acknowledges
-//! its heartbeats, and no longer. The network may be cut, and timers are accurate.
+//! Properties of the [extensions](quorate::raft::Extensions) for stable leadership. A leader leads
+//! exactly as long as a quorum acknowledges its heartbeats. The network may partition, and timers
+//! are accurate.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Message, Role};
@@ -13,7 +14,7 @@ use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
 properties! {
-    /// Despite a partition, a majority follows a leader that is connected with it in both directions.
+    /// Despite a partition, a majority follows a leader with which it has two-way connections.
     pub LED_DESPITE_CUT =
         "once the network is cut for good, a majority comes to follow a leader that hears it",
         title "A majority eventually has a leader (permanent partition)",
@@ -24,8 +25,8 @@ properties! {
         title "No candidate deposes a leader that a majority follows";
 }
 
-/// The claim about fair runs. It requires parameters with a cut that does not heal, heartbeats, and pre-vote. With one-way cuts it holds only
-/// with check quorum.
+/// The liveness property. It requires a permanent partition, heartbeats and pre-vote. With one-way
+/// partitions, it holds only with CheckQuorum.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let stays = environment.partitions > 0 && !environment.heals;
@@ -47,7 +48,7 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // If two of three servers follow the leader, the pre-vote of the third is no majority.
+    // If two of three servers follow the leader, the third cannot win a pre-vote.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0
@@ -56,7 +57,7 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>>
     is_claimed.then(|| Property::holds(STAYS, Condition::every_step(the_leader_stays)))
 }
 
-/// Whether the network is cut, and a majority is up and connected in both directions.
+/// Whether the network is partitioned, and a majority is up and connected in both directions.
 fn has_connected_majority<P: AnyRaft>(state: &ModelState<P>) -> bool {
     let beyond = state
         .live()
@@ -83,7 +84,8 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// The leader that a majority follows. `None` if another server is in a later term, or has received or may receive a pre-vote.
+/// The leader that a majority follows. `None` if another server is in a later term, or has received
+/// or may receive a pre-vote.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

@@ -1,12 +1,12 @@
-//! Terms by what they mean: states of elections that differ in the numbers of terms only.
+//! Identifies election states that differ only in their term numbers.
 //!
-//! Servers compare terms, and take the next one. So nothing changes if all terms are lowered, or raised, by as much. A
-//! message of a term lower than that of any server is late for everybody, and for ever: how late does not matter. The terms
-//! of entries are compared with each other, and no next one is taken of them: of those that nobody is in any more only
-//! the order matters.
+//! Servers only compare and increment terms, so shifting all terms equally preserves behaviour. A
+//! message whose term is below every server's is permanently stale, so its exact term is
+//! irrelevant. The terms of entries are compared but never incremented, so only their order matters
+//! once all servers have left those terms.
 //!
-//! Gaps between terms stay what they are. The order alone is not enough: how often a server that lags can campaign in
-//! vain, before it is ahead of another, depends on how far it lags.
+//! Gaps between terms are preserved, because a gap determines how often a lagging server can
+//! campaign unsuccessfully before it overtakes another.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,8 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// The same state with other terms: entries of terms that nobody is in are of the first, in order; late messages are of the
-/// next, and servers in those behind it.
+/// Renames terms canonically. The past terms of entries get the lowest numbers, in order. Stale
+/// messages get the next number, and the servers' current terms follow.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -31,7 +31,7 @@ pub fn canonical<P: AnyRaft>(
     canonical_with_gaps(model, state, Term::MAX)
 }
 
-/// The same state with all terms raised by one: another of its class.
+/// Raises all terms by one, which gives an equivalent state.
 pub fn raised<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -39,7 +39,7 @@ pub fn raised<P: AnyRaft>(
     model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
 }
 
-/// The same, with gaps up to this size only: 0 for the order alone, which does not do.
+/// Like `canonical`, but caps the gaps between terms. 0 keeps only the order, which is unsound.
 pub fn canonical_with_gaps<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -50,7 +50,7 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// The kind of number that marks the term of a server which takes part. It is not renamed itself.
+/// The reserved kind that marks a participating server's term. The marker itself is not renamed.
 const OF_SERVER: u16 = u16::MAX;
 
 /// The terms of Raft's servers and messages.
@@ -110,15 +110,15 @@ fn canonical_terms(numbers: &[Number], gap_max: Term) -> Renaming {
 /// The terms in a state, or in a part of one.
 #[derive(Default)]
 pub(super) struct Terms {
-    /// Those of servers.
+    /// The current terms of servers.
     current: BTreeSet<Term>,
-    /// Those of entries.
+    /// The terms of log entries.
     of_entries: BTreeSet<Term>,
     all: BTreeSet<Term>,
 }
 
 impl Terms {
-    /// Notes the terms that a server knows, and its own.
+    /// Records a server's current term and all other terms in its state.
     pub fn note_process<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
         &mut self,
         system: &System<P, A>,
@@ -152,9 +152,9 @@ impl Terms {
         }
     }
 
-    /// The canonical names of these terms, with gaps up to a size.
+    /// The canonical renaming of these terms, with gaps capped at `gap_max`.
     pub fn names(self, gap_max: Term) -> Names {
-        // If nobody takes part any more, only the order is left.
+        // If no server participates any more, only the order of the terms matters.
         let lowest = self.current.first().or(self.all.first());
         let lowest = lowest.copied().unwrap_or(0);
         let past: Vec<Term> = self.of_entries.range(..lowest).copied().collect();
@@ -179,17 +179,17 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     terms
 }
 
-/// Canonical names of terms.
+/// A mapping from terms to canonical terms.
 #[derive(Debug, Hash)]
 pub(super) struct Names {
-    /// The terms of entries that nobody is in any more, in order.
+    /// The terms of entries that all servers have left, in order.
     past: Vec<Term>,
-    /// The names of all others, but for those of late messages.
+    /// The canonical values of all other terms, except those of stale messages.
     names: BTreeMap<Term, Term>,
 }
 
 impl Names {
-    /// The name of a term.
+    /// The canonical value of a term.
     pub fn name(&self, kind: Kind, term: Term) -> Term {
         match (self.names.get(&term), kind) {
             (Some(name), _) => *name,

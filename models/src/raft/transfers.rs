@@ -1,4 +1,4 @@
-//! Claims about leadership transfers (thesis §3.10): each transfer ends, and without faults it ends with another leader.
+//! Leadership transfer (thesis §3.10): each transfer ends, and without faults it succeeds.
 
 use quorate::raft::{Role, Timer};
 use quorate_checker::{Condition, Property};
@@ -13,7 +13,7 @@ properties! {
     /// A leader does not reject proposals forever because of a transfer.
     pub ENDS = "a transfer ends: with another leader, or the leader takes proposals again",
         title "Every leadership transfer eventually ends (accurate timers)";
-    /// Without crashes and cuts, a transfer succeeds, also if a message is lost.
+    /// Without crashes and partitions, a transfer succeeds, also if a message is lost.
     pub SUCCEEDS =
         "a leader hands over though messages are lost, and nobody waits for an election timeout",
         title "Leadership transfer succeeds despite message loss";
@@ -22,14 +22,14 @@ properties! {
         title "The target of a leadership transfer starts an election";
 }
 
-/// The claims about steps, if the parameters have transfers.
+/// The step properties, if transfers are enabled.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     if parameters.transfers == 0 {
         return Vec::new();
     }
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
-    // An accurate heartbeat timer fires when no message is in flight. The leader then resends a lost message.
+    // An accurate heartbeat fires once the network is empty, and resends any lost message.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;
@@ -72,7 +72,7 @@ fn a_server_takes_over<P: AnyRaft>(
     })
 }
 
-/// Whether in this step no leader gives up a transfer, and no election timeout elapses after the first election.
+/// Whether this step abandons no transfer, and has no election timeout after the first election.
 fn is_handed_over<P: AnyRaft>(
     _: &Model<P>,
     state: &ModelState<P>,

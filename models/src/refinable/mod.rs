@@ -64,7 +64,7 @@ pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
         .collect()
 }
 
-/// A term, an index or a ballot of a model.
+/// Converts a term, an index or a ballot to an element of the abstract protocol.
 pub(crate) fn number(number: u64) -> Element {
     Element::try_from(number).expect("the numbers of a model are small")
 }

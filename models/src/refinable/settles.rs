@@ -25,7 +25,7 @@ pub(crate) struct Settles {
 }
 
 impl Settles {
-    /// `needs` has the model's own conditions: whether each fails, and what it needs.
+    /// `needs` lists the model's own requirements, each as an "is unmet" flag and a description.
     pub(crate) fn validate(
         &self,
         (framework, environment): (Framework, &Environment),

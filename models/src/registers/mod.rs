@@ -1,4 +1,4 @@
-//! Write-once registers in an environment: whatever becomes of nodes and messages, they are linearizable.
+//! The model of write-once registers, which stay linearizable despite node and network faults.
 
 use std::collections::BTreeSet;
 
@@ -30,28 +30,28 @@ pub(crate) mod spent;
 use parameters::Parameters;
 use spent::has_written;
 
-/// The register that they all use: others behave as it does, for decrees have nothing in common.
+/// The register that all clients use. One suffices, because decrees are independent.
 pub const KEY: Key = 'x';
 
-/// Registers, by their types.
+/// Write-once registers, or one of their mutants.
 pub trait AnyRegisters: Like<Registers<Key, Value>> + Sync + 'static {}
 
 impl<P: Like<Registers<Key, Value>> + Sync + 'static> AnyRegisters for P {}
 
-/// Clients: client `i` has one operation, the `i`th.
+/// The clients. Client `i` performs only operation `i`.
 #[derive(Clone, Debug)]
 pub struct Clients {
     /// The operation of each client, and the node that it asks.
     pub operations: Vec<(ProcessId, Operation)>,
-    /// The node that a client that writes asks as well while it has no answer, if there is one.
+    /// A second node at which a writer retries while it has no response.
     pub asked_again: Option<ProcessId>,
     /// No proposer begins a higher round than this.
     pub rounds: u64,
-    /// Whether nodes tell each other decisions, and ask for them. If not, a node comes to know what was chosen by acceptances.
+    /// Whether nodes announce and request decisions. Otherwise they learn only from votes.
     pub decisions: bool,
-    /// Whether a read that was not answered in time has chosen what it has found.
+    /// Whether a read that times out proposes the value that it has found.
     pub reads_again: bool,
-    /// Whether messages that can change nothing any more are forgotten.
+    /// Whether obsolete messages are discarded.
     pub forgets_spent: bool,
 }
 
@@ -62,8 +62,8 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether a node that is told what was chosen learns nothing by it: whoever comes to know that answers with it, however
-    /// late that is.
+    /// Whether a Decision would have no effect on this node. Any node that knows the chosen value
+    /// responds with a Decision, however late the request arrives.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -74,7 +74,7 @@ impl Clients {
     }
 }
 
-/// The round of the ballot in which a node campaigns again in a decree; `None` if it does not wait to do so.
+/// The round of a node's next campaign in a decree, or `None` if it is not waiting to retry.
 pub(crate) fn next_round(node: ProcessId, decree: &Decree<Value>) -> Option<u64> {
     let paxos::State::Proposer(proposer) = decree.role(Role::Proposer) else {
         return None;
@@ -82,7 +82,7 @@ pub(crate) fn next_round(node: ProcessId, decree: &Decree<Value>) -> Option<u64>
     let Progress::Waiting { heard } = proposer.progress else {
         return None;
     };
-    // A proposer's number is its node's.
+    // A proposer has the same id as its node.
     let next = Published.ballot(proposer.ballot(), Some(heard), node);
     Some(next.round)
 }
@@ -184,7 +184,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
         };
         match message {
             paxos::Message::Decision { .. } => !self.decisions,
-            // Nobody asks there.
+            // A node without clients does not need the votes.
             paxos::Message::Accepted { .. } => !self.decisions && !self.is_asked(envelope.to),
             _ => false,
         }
@@ -219,8 +219,8 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A node that does not wait for votes may never have been asked to read. Once a read was answered, or forgotten in a
-    /// crash, its client does not ask there again.
+    /// A node that is not waiting for votes may still receive its read request. Once the read is
+    /// answered or lost in a crash, the client does not repeat it at that node.
     fn is_past_for_view(
         &self,
         _: usize,
@@ -269,8 +269,8 @@ properties! {
     /// The records on disk match the durable state.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
-    /// All nodes hold the same value at every moment. This is sometimes called strong consistency; a linearizable register does not
-    /// need it.
+    /// All nodes hold the same value at every moment. This is sometimes called strong consistency;
+    /// a linearizable register does not need it.
     pub SAME_EVERYWHERE = "all nodes hold the same at every moment",
         title "All running nodes hold the same value at all times",
         reason "A chosen value reaches the nodes by messages, so one node learns it before \
@@ -279,7 +279,7 @@ properties! {
         title "Every client receives a response";
 }
 
-/// The clients that these parameters describe: each at a node of its own, those that write first.
+/// The clients for these parameters. Each has its own node, and writers come first.
 pub fn clients(parameters: &Parameters) -> Clients {
     let writes = (1..=parameters.writers).map(Operation::Write);
     let reads = (0..parameters.readers).map(|_| Operation::Read);
@@ -295,12 +295,12 @@ pub fn clients(parameters: &Parameters) -> Clients {
     }
 }
 
-/// The protocol that these parameters describe, which are valid.
+/// Builds the protocol. The parameters must be valid.
 pub fn protocol(parameters: &Parameters) -> Registers<Key, Value> {
     Registers::new(parameters.nodes.into()).expect("valid parameters")
 }
 
-/// The model under these parameters, and what is claimed of it.
+/// Builds the model and its properties.
 pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let properties = [
         Property::holds(

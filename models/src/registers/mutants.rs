@@ -1,5 +1,5 @@
-//! Bugs of registers, each with the property that it must break and the instance that shows it. Those of Paxos beneath
-//! them are in [`crate::paxos::mutants`].
+//! Register mutants, each with the property that it violates and the instance that shows it.
+//! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
@@ -11,11 +11,11 @@ use crate::mutant::{self, Bug, Mutated};
 use crate::register::Value;
 use crate::replication::Key;
 
-/// Wrong registers. Their rules are those of Paxos.
+/// A mutant of the registers, which have no rules beyond those of Paxos.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
-    /// The wrong protocol.
+    /// Builds the protocol with this mutant's bug.
     pub fn protocol(&self, parameters: &Parameters) -> Mutated<Registers<Key, Value>> {
         self.bug.put_into(|_| protocol(parameters))
     }
@@ -24,7 +24,7 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// The node's own records are lazy that it writes in a step in which it sends such a message.
+/// Makes a step's disk writes lazy if the step sends a message that matches `sends`.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {
@@ -79,7 +79,7 @@ pub const MUTANTS: &[Mutant] = &[
         instance: "buffered",
         bug: Bug::Effects(accepts_lazily),
     },
-    // Who learns the other value has forgotten who had asked.
+    // Clients see no violation: the node that learns the other value has forgotten its client.
     Mutant {
         name: "own-promise-not-awaited",
         summary: "a node sends Prepare before its own promise is durable",

@@ -44,7 +44,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 nodes, 2 clients that write, one round of ballots, in an asynchronous network without crashes.
+    /// 3 nodes, 2 writers and one round of ballots, in an asynchronous network without crashes.
     fn default() -> Self {
         Self {
             nodes: 3,
@@ -61,11 +61,11 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.nodes == 0 {
             return Err("--nodes must be at least 1".into());

@@ -1,4 +1,4 @@
-//! How the Explorer shows a node: of each register its roles in Paxos, or the chosen value.
+//! The Explorer's display of a node: each register's Paxos roles, or its chosen value.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::registers::{Register, Role, State};
@@ -9,9 +9,9 @@ use crate::paxos::shown;
 use crate::register::Value;
 use crate::replication::Key;
 
-/// The facts of a node that is up.
+/// The facts that the Explorer shows for a running node.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
-    // Every node has every role: the processes of Paxos are the nodes, once for each role.
+    // Each node runs one Paxos process for each role.
     let nodes = protocol.processes() as u16;
     let name = |process: ProcessId| protocol.name(ProcessId(process.0 % nodes));
     let mut facts = Vec::new();

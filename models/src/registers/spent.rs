@@ -1,4 +1,4 @@
-//! Spent messages of registers: those that can change nothing any more.
+//! Obsolete (spent) messages of registers, whose delivery can no longer have any effect.
 
 use quorate::paxos::{self, Ballot, Progress};
 use quorate::registers::{Kept, Message, Register, Role};
@@ -10,15 +10,15 @@ use crate::register::Value;
 use crate::replication::Key;
 use crate::system::Knowledge;
 
-/// The rule by which messages are spent whose receiver has written down what was chosen.
+/// The rule that discards a message once its receiver has stored the chosen value.
 pub const SETTLED: usize = 0;
-/// The rule by which messages are spent whose ballot, or whose read, is past.
+/// The rule that discards a message once its ballot or read has ended.
 pub const PAST: usize = 1;
-/// How many rules there are.
+/// The number of rules.
 pub const RULES: usize = 2;
 
-/// The condition on its sender for a message to be spent, by one of the rules. `is_answered_in_vain` is whether its sender learns
-/// nothing if it is told what was chosen.
+/// The sender's condition for a message to be obsolete under a rule. `is_answered_in_vain` says
+/// whether a response with the chosen value would have no effect on the sender.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -46,7 +46,7 @@ pub fn is_past_for_sender<'a, P: AnyRegisters>(
     }
 }
 
-/// The condition on its receiver for a message to be spent, by one of the rules.
+/// The receiver's condition for a message to be obsolete under a rule.
 pub fn is_past_for_receiver<P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -69,13 +69,13 @@ pub fn is_past_for_receiver<P: AnyRegisters>(
     }
 }
 
-/// Whether a node has written down what was chosen.
+/// Whether a node has stored the chosen value.
 pub fn has_written<P: AnyRegisters>(node: Knowledge<'_, P>, key: Key) -> bool {
     matches!(node.durable.0.get(&key), Some(Kept::Chosen(_)))
 }
 
-/// Whether a node's acceptor has promised such a ballot. A node that has written down what was chosen promises and accepts
-/// nothing.
+/// Whether a node's acceptor has promised a matching ballot. A node that has stored the chosen
+/// value makes no further promises or votes.
 fn has_promised<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,
@@ -88,7 +88,7 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// See [`has_passed`]. A node that has written down what was chosen has.
+/// Like [`has_passed`], but always true once the node has stored the chosen value.
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

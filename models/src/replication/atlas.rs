@@ -1,4 +1,4 @@
-//! The atlas: what clients of each replicated object can rely on, in each environment, computed.
+//! The atlas: the computed guarantees of each replicated object in each environment.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -34,9 +34,9 @@ use super::write_once::entry::WriteOnce;
 pub struct Row {
     /// The object's name in JSON.
     pub name: &'static str,
-    /// Its model.
+    /// The object's model.
     pub model: &'static dyn AnyReplication,
-    /// The instance whose protocol and clients are those of the row.
+    /// The instance that supplies the row's protocol and clients.
     pub instance: &'static str,
 }
 
@@ -46,7 +46,7 @@ impl Debug for Row {
     }
 }
 
-/// The ways to replicate objects. A static like [`MODELS`](crate::catalogue::MODELS), and for the same reason.
+/// The replication techniques. See [`MODELS`](crate::catalogue::MODELS) for why this is a static.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,
@@ -65,7 +65,7 @@ const DECREES: &dyn AnyReplication = &ReplicationEntry(WriteOnce);
 const BY_OPERATION: &dyn AnyReplication = &ReplicationEntry(OperationBased);
 const BY_STATE: &dyn AnyReplication = &ReplicationEntry(StateBased);
 
-/// The rows.
+/// The rows of the atlas.
 pub static ROWS: [Row; 22] = {
     let mut rows = [const { row(0) }; OBJECTS.len()];
     let mut index = 1;
@@ -116,7 +116,7 @@ pub fn table<'a>(
     atlas_table::table(heading, &checked.collect_vec())
 }
 
-/// The failed claims of a check that are no promises: those of reductions, for example. If there is one, the verdicts on promises prove nothing.
+/// The failed auxiliary properties, such as checks of reductions. Any failure voids the verdicts.
 pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
     let claims = report.properties.iter();
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());
@@ -222,7 +222,7 @@ fn check_all(environment: &Surroundings) -> Result<Vec<CheckReport>, UsageError>
 }
 
 impl Row {
-    /// The message delays of its operations.
+    /// The message delays of the object's operations.
     pub fn delays(&self) -> Delays {
         let delays = self.model.delays(self.instance);
         delays.expect("each row has an instance")
@@ -331,8 +331,8 @@ fn markdown<'a>(tables: impl Iterator<Item = &'a AddedTable>) -> String {
     text
 }
 
-/// All verdicts as an SVG document: a row for each object, a column for each consistency model. A violated one has the steps of a
-/// shortest run against it.
+/// Draws all verdicts as SVG, with a row for each object and a column for each consistency model.
+/// Each violation shows the length of a shortest counterexample.
 fn svg(asynchronous: &[CheckReport], cut: &[CheckReport]) -> String {
     const CELL: i32 = 34;
     const LEFT: i32 = 260;

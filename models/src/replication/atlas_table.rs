@@ -175,13 +175,14 @@ pub struct Surroundings {
     pub name: &'static str,
     /// The heading of its table.
     pub heading: &'static str,
-    /// The flags that make it.
+    /// The flags that select the environment.
     pub flags: &'static str,
-    /// Further flags for objects on a log, whose state spaces are larger: bounds.
+    /// Extra bounds for log-based objects, whose state spaces are larger.
     pub of_logs: &'static str,
-    /// More clients for a log that is read locally. Its sequential consistency is not local, so it needs two registers.
+    /// Extra clients for local log reads. Sequential consistency is not compositional, so its check
+    /// needs two registers.
     pub of_local_reads: &'static str,
-    /// Bounds for registers that are a decree each.
+    /// Bounds for registers that each use one Paxos decree.
     pub of_decrees: &'static str,
 }
 
@@ -220,7 +221,7 @@ pub const ENVIRONMENTS: [Surroundings; 4] = [
     },
 ];
 
-/// The places of two of them.
+/// The indices of the asynchronous and the partitioned environment.
 pub const ASYNCHRONOUS: usize = 1;
 pub const CUT: usize = 2;
 
@@ -256,7 +257,7 @@ pub fn of_model(
     }]
 }
 
-/// The consistency models that hold, or those that do not, without those whose verdict follows from that on another.
+/// The strongest consistency models that hold, or the weakest that are violated.
 fn extremes(
     report: &CheckReport,
     holds: bool,
@@ -290,7 +291,7 @@ fn kept(report: &CheckReport) -> String {
     }
 }
 
-/// The weakest that do not, each with the steps of a shortest run against it.
+/// The weakest violated consistency models, each with the length of a shortest counterexample.
 fn broken(report: &CheckReport) -> String {
     let broken = extremes(report, false, |of, from| of.implies(from));
     let broken = broken
@@ -308,20 +309,20 @@ pub fn steps(property: &PropertyReport) -> usize {
     run.map_or(0, |run| run.steps.len())
 }
 
-/// The claim of a promise; `None` if it is not about such objects, or follows from another one that is claimed.
+/// The report on a guarantee. `None` if it does not apply, or another checked one implies it.
 pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
     let mut properties = report.properties.iter();
     properties.find(|property| property.name == promise.name())
 }
 
-/// Whether the search has shown that a promise is kept. A stronger consistency model does not count: the weaker one may not be defined for these
-/// objects.
+/// Whether the search has shown that a guarantee holds. A stronger consistency model does not
+/// count: the weaker one may not be defined for these objects.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
 }
 
-/// The verdict on a promise, in a word or two.
+/// The verdict on a guarantee, in a word or two.
 fn verdict(report: &CheckReport, promise: Promise) -> String {
     match property(report, promise) {
         _ if promise == Promise::Available && is_kept(report, Promise::AtOnce) => {
@@ -421,7 +422,7 @@ pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     }
 }
 
-/// Why a row has no verdict on a promise.
+/// Why a row has no verdict on a guarantee.
 fn why_not_defined(promise: Promise) -> &'static str {
     match promise {
         Promise::Consistency(_) => "defined only for read/write registers",
@@ -432,7 +433,7 @@ fn why_not_defined(promise: Promise) -> &'static str {
     }
 }
 
-/// A line of the atlas, for programs.
+/// A row of the atlas, for JSON output.
 #[derive(Serialize)]
 struct Line<'a> {
     object: &'a str,
@@ -442,16 +443,16 @@ struct Line<'a> {
     read_delays: usize,
     exhausted: bool,
     states: usize,
-    /// The promises that are kept.
+    /// The guarantees that hold.
     keeps: Vec<&'static str>,
-    /// The others, each with the steps of a shortest run against it; of one that is undecided, 0.
+    /// The other guarantees, each with its shortest counterexample's length, or 0 if undecided.
     breaks: BTreeMap<&'static str, usize>,
-    /// The promises without a verdict.
+    /// The guarantees without a verdict.
     not_defined: Vec<&'static str>,
-    /// The reason for each of them.
+    /// The reason for each entry of `not_defined`.
     reasons: BTreeMap<&'static str, &'static str>,
     /// The arguments of `cargo models explore`, which shows the runs.
     explore: Vec<String>,
-    /// The addresses of shortest runs there, by the promise that they break.
+    /// The Explorer's address of a shortest counterexample for each violated guarantee.
     runs: BTreeMap<&'static str, &'a str>,
 }

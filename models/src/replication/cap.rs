@@ -1,4 +1,4 @@
-//! The CAP theorem as a table: what each replicated object gives up when the network is cut.
+//! The CAP theorem as a table: the guarantee that each replicated object loses in a partition.
 
 use clap::{ArgMatches, Command};
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
@@ -65,20 +65,20 @@ impl AddedCommand for CapCommand {
 /// The attacks on an object, or on a mutant.
 #[derive(Debug)]
 pub struct Attacks {
-    /// Its name.
+    /// The name of the object or mutant.
     pub name: &'static str,
     /// The attacks.
     pub attacks: Vec<Attack>,
 }
 
 impl Attacks {
-    /// Those that made it give up this, and the steps of a shortest run.
+    /// The number of attacks that violated this guarantee, and the length of the shortest run.
     fn given_up(&self, what: GivenUp) -> Option<(usize, usize)> {
         let shortest = self.run(what)?;
         Some((self.runs(what).count(), shortest.steps.len()))
     }
 
-    /// The shortest run in which it gave this up.
+    /// The shortest run that violates this guarantee.
     fn run(&self, what: GivenUp) -> Option<&RunReport> {
         let runs = self.runs(what);
         runs.min_by_key(|run| run.steps.len())
@@ -108,23 +108,23 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// Whether it kept both, or the search found out nothing.
+    /// Whether the object kept both guarantees, or the search was inconclusive.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.given_up.is_none())
     }
 }
 
-/// A line on the CAP theorem, for programs.
+/// A row of the CAP table, for JSON output.
 #[derive(Serialize)]
 struct AttacksLine<'a> {
     object: &'static str,
     attacks: usize,
-    /// In how many of them somebody waited for ever.
+    /// The number of attacks in which a client waited forever.
     availability: usize,
-    /// In how many of them a read missed the write.
+    /// The number of attacks in which a read missed the write.
     linearizability: usize,
-    /// A shortest run in which somebody waits for ever.
+    /// A shortest run in which a client waits forever.
     #[serde(skip_serializing_if = "Option::is_none")]
     waits: Option<&'a RunReport>,
     /// A shortest run in which a read misses the write.
@@ -132,14 +132,14 @@ struct AttacksLine<'a> {
     misses: Option<&'a RunReport>,
 }
 
-/// The mutants that write without end while a client waits: their states are not to be exhausted.
+/// The mutants that write forever while a client waits, and so have infinitely many states.
 const ENDLESS: [&str; 2] = ["repeated-write-applied", "repeated-write-proposed"];
 
-/// Attacks each object; and each mutant in its instance, those of Raft, and the wrong rules of Paxos in the registers above it.
+/// Attacks every object and its mutants, the Raft mutants, and registers with mutated Paxos rules.
 ///
 /// # Errors
 ///
-/// If a model has not the instance that it names.
+/// If a named instance does not exist.
 pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
     let objects = ROWS.iter().map(|object| {
         let attacks = object.model.attack(object.instance, None)?;
@@ -182,7 +182,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
     ))
 }
 
-/// The CAP theorem, as it came out.
+/// Tabulates the results of the attacks.
 pub fn cap(objects: &[Attacks]) -> AddedTable {
     let row = |attacks: &Attacks| {
         let given_up = |what| match attacks.given_up(what) {

@@ -1,4 +1,4 @@
-//! The claims about replicated objects: each promise, whether it is expected to be kept or not.
+//! The properties of replicated objects: one per guarantee, whether or not it is expected to hold.
 
 use itertools::Itertools;
 use quorate::protocol::Release;
@@ -25,7 +25,7 @@ properties! {
         title "All operations of some workload complete";
 }
 
-/// The model of a protocol in a scenario, and what is claimed of it.
+/// Builds the model of a protocol in a scenario, and its properties.
 pub fn model<O: Object, P: Replicated<O>>(
     scenario: &Scenario,
     objects: O,
@@ -40,9 +40,10 @@ pub fn model<O: Object, P: Replicated<O>>(
         terms_left: scenario.terms_left,
     };
     let promises = Promise::all().filter(|promise| {
-        // Who answers at once lets nobody wait.
+        // Immediate responses imply availability.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // With asynchronous timers votes may be split for ever (`raft split-votes`). The bound on terms would hide such runs.
+        // With asynchronous timers, votes may split forever (`raft split-votes`). The bound on
+        // terms would hide such runs.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;
@@ -89,7 +90,7 @@ fn condition<O: Object, P: Replicated<O>>(
             view.satisfies(consistency)
         }),
         Promise::Available => {
-            // A crash leaves the outcome of a request unknown: the process does not know of it any more.
+            // A process forgets its requests in a crash, which leaves their outcomes unknown.
             let crashes = clients.crashes;
             let waits = move |_: &Model<P, O>, state: &State<P, O>, client: usize| {
                 let waiting = state.view.waiting_at(client as u32);
@@ -109,7 +110,7 @@ fn condition<O: Object, P: Replicated<O>>(
     }
 }
 
-/// Whether a process is up and knows of a request to which it has not responded, or to which the response waits for its disk.
+/// Whether a running process has this request pending, or its response awaits a disk write.
 fn knows<O: Object, P: Replicated<O>>(process: &Process<P>, ticket: Ticket) -> bool {
     let is_response = |release: &Release<P>| match release {
         Release::Emit(output) => output.ticket == ticket,
@@ -131,11 +132,11 @@ fn are_equal<O: Object, P: Replicated<O>>(
     copies.into_iter().all_equal()
 }
 
-/// The fairness of runs: each message that can arrive does, timers fire, disks write, and processes recover if they may.
+/// Fairness: deliverable messages arrive, timers fire, disks flush, and allowed recoveries happen.
 fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Model<P, O>>> {
     let environment = &scenario.environment;
-    // Accurate timers fire only while no message is in flight. Heartbeats interrupt that again and again, so that a timer is never
-    // enabled from some time on: weak fairness would let it wait for ever.
+    // Accurate timers fire only while no message is in flight. Heartbeats therefore disable them
+    // repeatedly, and weak fairness would never force them to fire.
     let strength = match scenario.terms {
         0 => Strength::Weak,
         _ => Strength::Strong,

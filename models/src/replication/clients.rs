@@ -19,20 +19,20 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, SystemState,
 };
 
-/// The application: clients that do one of these workloads.
+/// The application: clients that run one of the workloads.
 #[derive(Clone, Debug)]
 pub struct Clients<O = Registers> {
     /// The kind of the objects.
     pub objects: O,
     /// The workloads. Each run has one of them.
     pub workloads: Vec<Workload>,
-    /// Whether spent messages are forgotten.
+    /// Whether obsolete messages are discarded.
     pub forgets_spent: bool,
     /// Whether processes crash.
     pub crashes: bool,
-    /// The last term in which a process campaigns while the network may still be cut.
+    /// The highest term for campaigns while the network can still partition.
     pub terms: u64,
-    /// How many more there are afterwards.
+    /// The number of further terms after the partition.
     pub terms_left: u64,
 }
 
@@ -51,8 +51,8 @@ pub struct View<O: Object = Registers> {
     satisfied: Satisfied,
 }
 
-/// A bit for each model of [`Consistency::ALL`]. It is a function of the history, so that it neither counts in comparisons nor
-/// outlives a change of the history.
+/// Caches one bit for each model of [`Consistency::ALL`]. The cache is derived from the history, so
+/// comparisons ignore it, and a change of the history resets it.
 #[derive(Default)]
 struct Satisfied(OnceLock<u32>);
 
@@ -74,11 +74,11 @@ impl Hash for Satisfied {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// More steps than judging the history of a model may need.
+/// A step budget that suffices for the history of any model.
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
 impl<O: Object> View<O> {
-    /// Nothing has been observed of this workload yet.
+    /// The initial view of a workload.
     fn of(workload: usize) -> Self {
         Self {
             workload,
@@ -89,14 +89,14 @@ impl<O: Object> View<O> {
         }
     }
 
-    /// Whether the history satisfies a consistency model, which is about such objects.
+    /// Whether the history satisfies a consistency model, which must apply to these objects.
     pub fn satisfies(&self, model: Consistency) -> bool {
         let satisfied = self.satisfied.0.get_or_init(|| {
             let object = O::specification();
             let operations = self.history.operations();
             let models = Consistency::ALL.into_iter().enumerate();
             let satisfied = models.filter(|(_, model)| {
-                // A model that is not about such objects is not asked for.
+                // Inapplicable models are never queried, so their value does not matter.
                 let holds = satisfies(*model, &object, operations, BUDGET).unwrap_or(Some(false));
                 holds.expect("the history of a model is small")
             });
@@ -111,7 +111,7 @@ impl<O: Object> View<O> {
         self.history.is_pending(session)
     }
 
-    /// The request to which a client waits for a response: the process that took it, and its ticket.
+    /// The process and ticket of a client's pending request.
     pub fn waiting_at(&self, session: Session) -> Option<(ProcessId, Ticket)> {
         let mut waiting = self.waiting.iter();
         let its = waiting.find(|(_, other)| **other == session);
@@ -148,7 +148,7 @@ impl<O: Object> Clients<O> {
         (0..).zip(&self.workloads[view.workload].0)
     }
 
-    /// The most clients of a workload.
+    /// The maximum number of clients in any workload.
     pub fn clients_max(&self) -> usize {
         let clients = self.workloads.iter().map(|workload| workload.0.len());
         clients.max().unwrap_or(0)
@@ -169,8 +169,8 @@ impl<O: Object> Clients<O> {
         its.map(|(session, _)| session).collect()
     }
 
-    /// The ticket of a client's next request: the lowest above all that its process has had, of those that are the client's. Tickets
-    /// go round among the clients of a process, so that each tells whose it is.
+    /// The client's lowest ticket above all tickets that its process has seen. Tickets are assigned
+    /// round-robin to a process's clients, so each ticket identifies its client.
     fn next_ticket(&self, view: &View<O>, process: ProcessId, session: Session) -> Ticket {
         let clients = self.clients_of(view, process);
         let last = view.tickets.get(&process).copied().unwrap_or(0);
@@ -180,7 +180,7 @@ impl<O: Object> Clients<O> {
     }
 }
 
-/// The client whose ticket this is, of all clients of a process.
+/// The client that owns a ticket, given all clients of the process.
 fn owner(clients: &[Session], ticket: Ticket) -> Session {
     clients[(ticket - 1) as usize % clients.len()]
 }
@@ -316,8 +316,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
     }
 
-    /// While the network may be cut, a minority that campaigns uses up no more than [`Clients::terms`]. So terms are left for the elections
-    /// after the cut.
+    /// Limits campaigns to [`Clients::terms`] while the network can still partition, so that a
+    /// minority cannot use up the terms that later elections need.
     fn withholds(
         &self,
         environment: &Environment,
@@ -333,7 +333,7 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A process that does not know of a request may be about to take it.
+    /// A message is obsolete only if its request has already been submitted.
     fn is_past_for_view(&self, _: usize, envelope: &Envelope<P::Message>, view: &View<O>) -> bool {
         P::request_of(envelope).is_none_or(|(process, ticket)| {
             let last = view.tickets.get(&process);

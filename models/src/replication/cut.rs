@@ -10,7 +10,7 @@ use super::{Key, Replicated};
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{System, SystemState};
 
-/// Attacks a protocol.
+/// A visitor that runs the adversary's attacks on a protocol.
 #[derive(Clone, Copy, Debug)]
 pub struct ToAttack;
 
@@ -37,7 +37,7 @@ struct OneObject<O>(O);
 const KEY: Key = 'x';
 
 impl<O: Object, P: Replicated<O>> Served<P> for OneObject<O> {
-    /// Any process does.
+    /// Every process accepts both reads and writes.
     fn takes(&self, _: &P, _: ProcessId, _: Access) -> bool {
         true
     }

@@ -1,8 +1,8 @@
 //! The message delays of a write, and of a read, when nothing fails.
 //!
-//! How few there can be: if all histories are sequential, a write and a read together take at least one (R. Lipton, J. Sandberg:
-//! *PRAM: A Scalable Shared Memory*, Princeton CS-TR-180-88, 1988). Otherwise two processes that each write one register and read the
-//! other would both read the initial value.
+//! Under sequential consistency, a write and a read together take at least one delay (R. Lipton, J.
+//! Sandberg: *PRAM: A Scalable Shared Memory*, Princeton CS-TR-180-88, 1988). Otherwise, two
+//! processes that each write one register and read the other would both read the initial value.
 
 use quorate::protocol::ProcessId;
 
@@ -14,16 +14,16 @@ use super::workload::{Action, Client, Workload};
 use crate::cost::{Counted, cost_when};
 use crate::system::SystemState;
 
-/// The most message delays, wherever a client asks.
+/// The maximum number of message delays, over all processes that a client can use.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Delays {
-    /// Of a write.
+    /// The delays of a write.
     pub write: usize,
-    /// Of a read.
+    /// The delays of a read.
     pub read: usize,
 }
 
-/// Counts them.
+/// A visitor that counts a protocol's message delays.
 #[derive(Clone, Copy, Debug)]
 pub struct ToCount;
 

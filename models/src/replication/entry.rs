@@ -1,4 +1,4 @@
-//! What the models of all replicated objects have in common on the command line.
+//! The command-line entry that all models of replicated objects share.
 
 use itertools::Itertools;
 use quorate_checker::Options;
@@ -21,11 +21,11 @@ use crate::entry::{ACCURATE, in_system};
 
 pub use super::interface::{ModelParameters, Replication, Visitor};
 
-/// The models of objects that are replicated in one way.
+/// The catalogue entry of one replication technique.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicationEntry<R>(pub R);
 
-/// Makes a model for the checker.
+/// A visitor that builds a model for the checker.
 struct ToCheck(Scenario);
 
 impl Visitor for ToCheck {
@@ -44,9 +44,9 @@ impl Visitor for ToCheck {
     }
 }
 
-/// The models of objects that are replicated in some way, whichever it is.
+/// The type-erased catalogue entry of a replication technique.
 pub trait AnyReplication: Entry {
-    /// Attacks the protocol of an instance, or the mutant of this name in that instance, in every way.
+    /// Runs every attack on an instance's protocol, or on the named mutant in that instance.
     ///
     /// # Errors
     ///

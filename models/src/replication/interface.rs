@@ -15,11 +15,11 @@ pub trait ModelParameters: Args + Clone + Serialize + Send + Sync + 'static {
     /// The named instances.
     fn instances() -> Vec<Instance<Self>>;
 
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     fn validate(&self) -> Result<(), String>;
 
     /// The clients and the environment.
@@ -34,7 +34,7 @@ pub trait Replication: Copy + Sync + 'static {
     /// The name on the command line.
     const NAME: &'static str;
 
-    /// The objects, in a line.
+    /// A one-line description of the objects.
     const SUMMARY: &'static str;
 
     /// Guided tours: see [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
@@ -46,10 +46,11 @@ pub trait Replication: Copy + Sync + 'static {
     /// See [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
     const COMBINATIONS: &'static str = "";
 
-    /// Whether processes campaign: then the clients' model bounds the terms in which they do.
+    /// Whether processes campaign, in which case the model bounds their terms.
     const CAMPAIGNS: bool = false;
 
-    /// The text of the instances, for [`read_placements`](quorate_checker::instances::read_placements).
+    /// The text of the instances, for
+    /// [`read_placements`](quorate_checker::instances::read_placements).
     #[doc(hidden)]
     const INSTANCES: &'static str = "";
 
@@ -61,11 +62,11 @@ pub trait Replication: Copy + Sync + 'static {
     /// The mutants.
     fn mutants() -> Vec<MutantSummary>;
 
-    /// Shows a visitor the protocol with these parameters, or the mutant of this name.
+    /// Passes the protocol with these parameters, or the named mutant, to a visitor.
     ///
     /// # Errors
     ///
-    /// If the mutant cannot be had with these parameters.
+    /// If the mutant is incompatible with these parameters.
     fn show<V: Visitor>(
         parameters: &Self::Parameters,
         mutant: Option<&str>,
@@ -73,12 +74,12 @@ pub trait Replication: Copy + Sync + 'static {
     ) -> Result<V::Output, UsageError>;
 }
 
-/// Takes a protocol of replicated objects, whichever it is.
+/// An operation that is generic over the replication protocol.
 pub trait Visitor {
-    /// What it makes of the protocol.
+    /// The result of the visit.
     type Output;
 
-    /// Takes a protocol of these objects, of which it may make as many as it needs.
+    /// Visits a protocol, given a constructor that may be called repeatedly.
     fn visit<O, P>(
         self,
         objects: O,

@@ -1,12 +1,11 @@
-//! Replicated objects in an environment: the consistency models that the histories of their clients satisfy, whether they stay
-//! available, and whether their copies become equal.
+//! Models of replicated objects, which check consistency, availability and convergence.
 //!
-//! * [`object`] is the kinds of objects, [`workload`] what clients do with them, [`clients`] the application that does it, and the history that it observes.
-//! * [`promise`] is what can be promised of a replicated object, and [`claims`] claims all of it: some are kept, and the others
-//!   have a shortest run against them.
-//! * [`atlas`] is the table of all that; [`cap`] what a cut costs whom, and [`delays`] what a connected network costs.
-//! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`], [`t_connected`] and [`write_once`] are the
-//!   models.
+//! * [`object`] defines the kinds of objects, and [`workload`] the operations of clients.
+//! * [`clients`] runs a workload and records its history.
+//! * [`promise`] defines the guarantees, and [`claims`] turns each into a property.
+//! * [`atlas`] tabulates the verdicts, [`cap`] the effect of partitions, and [`delays`] latency.
+//! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`],
+//!   [`t_connected`] and [`write_once`] are the models.
 
 use std::collections::BTreeMap;
 
@@ -42,16 +41,16 @@ pub mod write_once;
 
 /// The name of an object.
 pub type Key = char;
-/// A value that is written. No two writes have the same.
+/// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// The rule by which messages are spent whose request is past.
+/// The rule that discards a message once its request has ended.
 pub const BY_REQUEST: usize = 0;
-/// The rule by which messages are spent that tell of copies what is known. It is used without crashes only: after one, it may be
-/// unknown again.
+/// The rule that discards a message whose information about copies is already known. The rule
+/// applies only without crashes, because a crash may erase that knowledge.
 pub const BY_COPIES: usize = 1;
 
-/// A protocol of replicated objects, and what its model needs to know of it.
+/// A replication protocol, with the hooks that its model needs.
 pub trait Replicated<O: Object>:
     Protocol<
         Request = Request<Key, O::Write>,
@@ -65,25 +64,24 @@ pub trait Replicated<O: Object>:
     + Sync
     + 'static
 {
-    /// The objects as a process that is up holds them, without those that are as they were at first; `None` if it holds no copy.
+    /// A running process's objects, omitting unchanged ones. `None` if the process holds no copy.
     fn copy(&self, process: ProcessId, state: &Self::State) -> Option<BTreeMap<Key, O::Value>>;
 
-    /// Whether a process that is up knows of a request of its client, and has not responded.
+    /// Whether a running process has received this request and has not yet responded.
     fn is_pending(state: &Self::State, ticket: Ticket) -> bool;
 
-    /// The request that a message is about: the process that took it, and its ticket. `None` if it is about none.
+    /// The process and ticket of the client request that a message belongs to, if any.
     fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
 
-    /// The condition on its sender for a message to be spent, by one of the rules [`BY_REQUEST`] and [`BY_COPIES`]: see
-    /// [`Application::is_past_for_sender`].
+    /// The sender's condition for a message to be obsolete under [`BY_REQUEST`] or [`BY_COPIES`].
+    /// See [`Application::is_past_for_sender`].
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Self::Message>,
         sender: Knowledge<'_, Self>,
     ) -> bool;
 
-    /// The condition on its receiver for a message to be spent: see
-    /// [`Application::is_past_for_receiver`].
+    /// The receiver's condition for an obsolete message. See [`Application::is_past_for_receiver`].
     fn is_past_for_receiver(
         rule: usize,
         envelope: &Envelope<Self::Message>,
@@ -93,7 +91,7 @@ pub trait Replicated<O: Object>:
     /// The facts of a process that is up: see [`Application::facts`].
     fn facts(&self, me: ProcessId, state: &Self::State, durable: &Self::Durable) -> Vec<Fact>;
 
-    /// The term in which its process would campaign when this timer fires; `None` if it does not campaign then.
+    /// The term of the campaign that this timer would start, if any.
     fn campaign(_me: ProcessId, _state: &Self::State, _timer: &Self::Timer) -> Option<u64> {
         None
     }
@@ -108,13 +106,13 @@ pub trait Replicated<O: Object>:
         false
     }
 
-    /// Whether processes have come so far that they would answer.
+    /// Whether the processes are ready to serve requests.
     fn are_ready(_states: &[&Self::State]) -> bool {
         true
     }
 
-    /// The same state in other words, where a cut stays and processes count without end meanwhile: see
-    /// [`Quotient`](quorate_checker::quotient::Quotient).
+    /// The canonical form of a state, for protocols whose counters grow without bound during a
+    /// permanent partition. See [`Quotient`](quorate_checker::quotient::Quotient).
     fn canonical<A: Application<Self>>(
         _system: &System<Self, A>,
         state: &SystemState<Self, A>,

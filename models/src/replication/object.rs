@@ -1,4 +1,4 @@
-//! The kinds of replicated objects: what clients can ask of each, and the object that it is to behave like.
+//! The kinds of replicated objects, with their operations and sequential specifications.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -19,7 +19,7 @@ use crate::register;
 pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
     /// A write.
     type Write: Data + Send + Sync;
-    /// The value that a read returns. The default is that before all writes.
+    /// The value that a read returns. The default is the initial value.
     type Value: Data + Default + Send + Sync;
     /// A request, in a history.
     type Asked: Clone + Debug + Eq + Hash + Send + Sync;
@@ -28,7 +28,7 @@ pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
     /// The object's sequential behaviour.
     type Specification: Specification<Request = Self::Asked, Response = Self::Told>;
 
-    /// Several of them, for people.
+    /// The plural display name.
     const NAME: &'static str;
 
     /// The object's sequential behaviour.
@@ -43,16 +43,16 @@ pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
         its.next().expect("objects that can be changed")
     }
 
-    /// What a client asks by an action; `None` if it cannot be asked of these objects.
+    /// The operation for an action, or `None` if these objects do not support the action.
     fn operation(action: Action) -> Option<Operation<Self::Write>>;
 
-    /// An operation, in a history.
+    /// Converts an operation to its form in a history.
     fn asked(operation: &Operation<Self::Write>) -> Self::Asked;
 
-    /// A response, in a history.
+    /// Converts a response to its form in a history.
     fn told(response: &Response<Self::Value>) -> Self::Told;
 
-    /// An operation of an object, and its response if there is one, for people.
+    /// Formats an operation and its response, if any.
     fn describe(key: Key, asked: &Self::Asked, told: Option<&Self::Told>) -> String;
 }
 
@@ -110,7 +110,7 @@ impl Object for Registers {
     }
 }
 
-/// Registers that are written once, and hold 0 before: the first value that is written stays.
+/// Write-once registers, which hold 0 initially and keep the first written value.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct WriteOnceRegisters;
 
@@ -156,11 +156,11 @@ impl Object for WriteOnceRegisters {
     }
 }
 
-/// Counters. The nth change of a workload is by the nth power of two, so that a sum tells which it has.
+/// Counters. The nth change uses the nth power of two, so a sum identifies the changes in it.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Counters;
 
-/// The powers of two that fit.
+/// The number of powers of two that fit in a counter.
 const POWERS: Value = 62;
 
 impl Object for Counters {

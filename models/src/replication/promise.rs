@@ -1,4 +1,4 @@
-//! The promises of replicated objects: consistency models, availability, convergence.
+//! The guarantees (promises) of replicated objects: consistency, availability and convergence.
 
 use std::fmt::{self, Display};
 use std::str::FromStr;
@@ -10,16 +10,16 @@ use serde::{Serialize, Serializer};
 use super::object::Object;
 use crate::presentation::Title;
 
-/// A promise.
+/// A guarantee that a replicated object may provide.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Promise {
     /// The histories of clients satisfy this model.
     Consistency(Consistency),
-    /// Each request at a process that stays up is answered in the end.
+    /// Each request at a process that stays up eventually gets a response.
     Available,
-    /// Each request is answered in the step that takes it: no other process is asked.
+    /// Each request is answered in the step that receives it, without contacting another process.
     AtOnce,
-    /// From some time on all copies are equal.
+    /// All copies eventually become equal and stay equal.
     Convergent,
     /// All copies are equal at every moment.
     SameAtEveryMoment,
@@ -60,7 +60,8 @@ pub(super) const TITLES: &[Title] = &[
 ];
 
 impl Promise {
-    /// All promises, but for [`Consistency::ConsistentPrefix`]: it asks nothing of reads of single registers.
+    /// All guarantees except [`Consistency::ConsistentPrefix`], which is vacuous for reads of
+    /// single registers.
     pub fn all() -> impl Iterator<Item = Self> {
         let models = Consistency::ALL.into_iter();
         let models = models.filter(|model| *model != Consistency::ConsistentPrefix);
@@ -73,7 +74,7 @@ impl Promise {
         models.map(Self::Consistency).chain(others)
     }
 
-    /// Whether it is about such objects: some consistency models ask only what registers return.
+    /// Whether the guarantee applies to `O`. Some consistency models apply only to registers.
     pub fn is_about<O: Object>(self) -> bool {
         match self {
             Self::Consistency(model) => {
@@ -83,7 +84,7 @@ impl Promise {
         }
     }
 
-    /// Its name.
+    /// The guarantee's name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Consistency(model) => model.name(),
@@ -94,7 +95,7 @@ impl Promise {
         }
     }
 
-    /// Whether whoever keeps this promise keeps the other, too.
+    /// Whether this guarantee implies `other`.
     pub fn implies(self, other: Self) -> bool {
         match (self, other) {
             (Self::Consistency(model), Self::Consistency(other)) => model.implies(other),

@@ -1,5 +1,4 @@
-//! The seven replication protocols on the command line: their names, mutants, constructors and
-//! presentations.
+//! The names, mutants, constructors and presentations of the seven replication protocols.
 
 use quorate::paxos;
 use quorate::protocol::Protocol;

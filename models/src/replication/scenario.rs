@@ -1,4 +1,4 @@
-//! The parameters that all models of replicated objects share: clients, an environment, and the promises that are expected.
+//! The parameters that all replication models share: clients, environment and expected guarantees.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -9,9 +9,12 @@ use super::promise::Promise;
 use super::workload::Workload;
 use crate::system::{Environment, NetworkKind, Timers};
 
-/// Two clients write while one reads twice; two write one register and read the other (Dekker); one writes two registers, which
-/// another reads the other way round; one writes, a second reads that and writes, a third reads what both have written; two write
-/// and read twice.
+/// The default workloads:
+/// 1. Two clients write while a third reads twice.
+/// 2. Two clients each write one register and read the other (Dekker).
+/// 3. One client writes two registers, and another reads them in reverse order.
+/// 4. One client writes, a second reads that register and writes, and a third reads both.
+/// 5. Two clients each write and then read twice.
 const WORKLOADS: [&str; 5] = [
     "0:wx/1:wx/2:rx,rx",
     "0:wx,ry/1:wy,rx",
@@ -20,9 +23,11 @@ const WORKLOADS: [&str; 5] = [
     "0:wx,rx,rx/1:wx,rx,rx",
 ];
 
-/// The workloads of objects whose processes agree by consensus, which have many states: two clients write while one reads; one writes
-/// while another reads twice; two each write one register and read the other's; one writes two registers, which another reads the other
-/// way round.
+/// Smaller workloads for consensus-based objects, which have many states:
+/// 1. Two clients write while a third reads.
+/// 2. One client writes while another reads twice.
+/// 3. Two clients each write one register and read the other.
+/// 4. One client writes two registers, and another reads them in reverse order.
 const WORKLOADS_OF_CONSENSUS: [&str; 4] = [
     "0:wx/1:wx/2:rx",
     "0:wx/1:rx,rx",
@@ -62,7 +67,7 @@ pub struct Scenario {
 }
 
 impl Default for Scenario {
-    /// Workloads that tell the consistency models apart, in an asynchronous network without crashes.
+    /// Workloads that distinguish the consistency models, on an asynchronous network. No crashes.
     fn default() -> Self {
         Self {
             clients: workloads(&WORKLOADS),
@@ -83,7 +88,7 @@ fn workloads(texts: &[&str]) -> Vec<Workload> {
 }
 
 impl Scenario {
-    /// Few clients, links in order, and campaigns at any moment in so many terms: for objects whose processes agree by consensus.
+    /// For consensus protocols: few clients, FIFO links, and campaigns at any time up to `terms`.
     pub fn of_consensus(terms: u64) -> Self {
         Self {
             clients: workloads(&WORKLOADS_OF_CONSENSUS),
@@ -97,11 +102,11 @@ impl Scenario {
         }
     }
 
-    /// Refuses parameters that make no sense for this protocol.
+    /// Validates the parameters for this protocol.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate<O: Object>(&self, _: O, protocol: &impl Protocol) -> Result<(), String> {
         let processes = protocol.processes();
         for workload in &self.clients {
@@ -136,7 +141,7 @@ impl Scenario {
         self.environment.validate(processes)
     }
 
-    /// Refuses terms where processes do not campaign, and 0 terms where they do.
+    /// Checks that the bound on terms is nonzero exactly if the protocol campaigns.
     ///
     /// # Errors
     ///
@@ -160,7 +165,7 @@ impl Scenario {
         }
     }
 
-    /// Whether a promise is expected to be kept.
+    /// Whether a guarantee is expected to hold.
     pub fn expects(&self, promise: Promise) -> bool {
         self.keeps.iter().any(|kept| kept.implies(promise))
     }

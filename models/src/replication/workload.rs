@@ -1,4 +1,4 @@
-//! The operations of clients, as a line for people and for flags.
+//! Client workloads, and their one-line syntax in flags and reports.
 
 use std::fmt::{self, Display};
 use std::str::FromStr;
@@ -11,31 +11,31 @@ use super::{Key, Value};
 
 /// The clients of one run: each does its operations one after the other.
 ///
-/// It is written as `0:wx,ry/1:wy,rx`: the client of process 0 writes register x and then reads y; that of process 1 writes y and
-/// then reads x. Each write has a value of its own, from 1, in the order in which they stand there. `+x` and `-x` add to counter x and
-/// subtract from it, `+xa` and `-xa` add element a to set x and remove it.
+/// In `0:wx,ry/1:wy,rx`, the client of process 0 writes register x and then reads y, and the client
+/// of process 1 writes y and then reads x. Writes get the values 1, 2, … from left to right. `+x`
+/// and `-x` increase and decrease counter x. `+xa` and `-xa` add and remove element a of set x.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Workload(pub Vec<Client>);
 
 /// A client.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Client {
-    /// The process that takes its requests.
+    /// The process that receives the client's requests.
     pub process: ProcessId,
-    /// The operations, each of an object.
+    /// The operations, each with the key of its object.
     pub operations: Vec<(Key, Action)>,
 }
 
-/// What a client does with an object.
+/// A client's operation on an object.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Action {
-    /// Reads it.
+    /// Reads the object.
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds a number of its own to a counter: the change with this number, from 1.
+    /// Adds a unique amount to a counter. The field is the number of the change, from 1.
     Increase(Value),
-    /// Subtracts a number of its own from a counter: the change with this number, from 1.
+    /// Subtracts a unique amount from a counter. The field is the number of the change, from 1.
     Decrease(Value),
     /// Adds an element to a set.
     Add(char),

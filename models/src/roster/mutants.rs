@@ -1,5 +1,4 @@
-//! Wrong decisions about members, each with the property that it must break and the instance that
-//! shows it.
+//! Roster mutants, each with the property that it violates and the instance that shows it.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{self, Index, Membership};

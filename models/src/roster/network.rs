@@ -22,7 +22,7 @@ impl World {
         self.processes().find(|(_, it)| it.listens_at == *address)
     }
 
-    /// A node's machine has the address that the cluster has last given it, unless that is wrong.
+    /// A node can bind the address that the cluster last assigned to it, unless that is unusable.
     pub(super) fn can_bind(&self, node: ProcessId, address: &Address) -> bool {
         self.roster.address(node) == Some(address)
             && !is_wrong(address)

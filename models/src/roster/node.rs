@@ -23,11 +23,11 @@ pub(super) enum Caller {
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "hosts are interned")]
 pub(super) enum Host {
-    /// It has no store yet.
+    /// The node has no store yet.
     Empty,
     Stopped(Store),
     Running(Process),
-    /// It was removed or refused, or has yielded, and never runs again.
+    /// The node was removed or refused, or has yielded. It never runs again.
     Retired,
 }
 

@@ -117,7 +117,7 @@ pub(super) enum Place {
     Added = 200,
     New = 300,
     Relocated = 400,
-    /// No node can listen there.
+    /// An address on which no node can listen.
     Wrong = 900,
 }
 
@@ -170,7 +170,7 @@ fn change(text: &str, number: u16) -> Result<Change, String> {
 }
 
 impl Parameters {
-    /// Reads the parameters, or says why they make no sense.
+    /// Parses and validates the parameters.
     pub(super) fn scenario(&self) -> Result<Scenario, String> {
         let mut numbers = 0..CHANGES_MAX;
         let mut changes = |text| -> Result<Vec<Change>, String> {

@@ -95,7 +95,7 @@ fn fairness() -> Vec<Fairness<Cluster>> {
     ]
 }
 
-/// Otherwise the search would check another scenario than the one that its parameters describe.
+/// Whether the preparation succeeded. If it did not, the search would check the wrong scenario.
 fn is_prepared(model: &Cluster, world: &World) -> bool {
     world.client.acknowledged.includes(Written(1)) && world.prepared == model.scenario.before.len()
 }

@@ -14,8 +14,8 @@ use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
 use super::world::{Client, Cluster, Faults, World, ids, intern};
 
-/// The most steps of one part of the prepared start. Nodes that cannot reach each other never become
-/// idle. The search then begins in the state that they have reached.
+/// The step limit for each stage of the preparation. Nodes that cannot reach each other never
+/// become idle, so the search then begins in the state at the limit.
 const PREPARATION_MAX: usize = 1 << 12;
 
 impl Model for Cluster {
@@ -196,7 +196,7 @@ impl Cluster {
         }
     }
 
-    /// Does something at the leader, if there is one, and lets the nodes run until they are idle.
+    /// Runs `at_leader` on the leader, if any, and then runs the nodes until they are idle.
     fn prepare(&self, world: &mut World, at_leader: impl FnOnce(&mut World, ProcessId)) {
         let leader = world.processes().find(|(_, process)| process.leads());
         if let Some((leader, _)) = leader {
@@ -271,7 +271,7 @@ impl Cluster {
         self.step(world, candidate, Input::Timeout(Timer::Election));
     }
 
-    /// A caller that is turned away stays without a response, and so requests again.
+    /// A caller that is turned away gets no response, and therefore retries.
     fn request(&self, world: &mut World, leader: ProcessId, change: Change, caller: Caller) {
         self.update(world, leader, |process| {
             (process.coordinator).on_request(&self.rules, change, caller)
@@ -339,7 +339,7 @@ impl Cluster {
         world.faults.has_relocated = true;
     }
 
-    /// Everything that follows from a step without a choice.
+    /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
         // A proposal that Raft refuses changes nothing, and is decided again after the next step.
         loop {
@@ -386,7 +386,7 @@ impl Cluster {
         match decision {
             Decision::Propose(update) => self.step(world, node, propose(Err(update))),
             Decision::Respond(caller, result) => self.respond(world, caller, &result, roster),
-            // The caller requests again.
+            // The caller retries.
             _ => {}
         }
     }

@@ -73,7 +73,7 @@ pub(super) struct Connection {
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(super) struct Client {
     pub(super) writes: u8,
-    /// The leader that has taken the latest write, and its term, until it responds.
+    /// The leader that owes a response to the latest write, and its term.
     pub(super) waits_for: Option<(ProcessId, Term)>,
     pub(super) acknowledged: Written,
     /// The term of the latest acknowledgement.
@@ -111,7 +111,7 @@ impl World {
         ids().filter_map(|node| Some((node, self.process(node)?)))
     }
 
-    /// The processes on the disks with which their nodes joined.
+    /// The processes that still have the disks with which they joined.
     pub(super) fn originals(&self) -> impl Iterator<Item = (ProcessId, &Process)> {
         self.processes()
             .filter(|(node, _)| self.faults.wiped != Some(*node))

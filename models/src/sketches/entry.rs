@@ -90,7 +90,7 @@ impl Declaration for SketchesEntry {
     }
 
     fn free_play(_: &About, parameters: &Value) -> FreePlay {
-        // The sketches offer an action for each round or value, so these remain few.
+        // Each round or value adds an action, so their bounds stay small.
         let (fixed, limits) = match &parameters["sketch"] {
             sketch if sketch.get("raft").is_some() => (
                 format!("--rounds {REQUESTS} --values {OPERATIONS}"),

@@ -1,4 +1,4 @@
-//! Named instances of the sketches. Each names the claims that its sketch violates.
+//! Named instances of the sketches. Each names the properties that its sketch violates.
 
 use quorate_checker::instances::Instance;
 
@@ -82,7 +82,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ],
         ..Parameters::of(sketch, members)
     };
-    // Of 2 nodes, each has enough votes by its own.
+    // With 2 nodes, a node's own vote suffices to elect it.
     let elects_itself = |mut parameters: Parameters| {
         parameters.breaks.retain(|claim| *claim != CAN_ELECT);
         parameters

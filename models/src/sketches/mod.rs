@@ -1,8 +1,8 @@
-//! Sketches of protocols, as textbooks print them: a page of code each, checked as it stands against the properties of the protocol
-//! that it sketches. Nothing here is a reference.
+//! One-page textbook sketches of protocols, checked unchanged against the properties of the real
+//! protocols. The sketches are not reference implementations.
 //!
-//! Each sketch is transcribed rule for rule. If the page has two readings, both are here. A call is a request message and a
-//! response message: the caller waits for the response, and without one it waits for ever. Nothing is durable.
+//! Each sketch is transcribed rule for rule, with both readings where the text is ambiguous. A call
+//! is a request and a response, and the caller waits without a timeout. Nothing is durable.
 //!
 //! * [`two_phase_commit`]: a coordinator that calls one participant after the other.
 //! * [`raft`]: votes without a term, and logs that are replaced.
@@ -44,13 +44,13 @@ pub trait Sketch: Sized {
     /// The number of processes.
     fn processes(&self) -> u16;
 
-    /// The process's name for people.
+    /// The process's display name.
     fn name(&self, process: ProcessId) -> String;
 
-    /// The state of a process at its start of this number, from 1; 0 stands for a process that has not started.
+    /// A process's initial state. `start` counts its starts from 1, and is 0 before the first.
     fn initial(&self, me: ProcessId, start: u8) -> Self::State;
 
-    /// A message arrives.
+    /// Handles a message.
     fn receive(
         &self,
         me: ProcessId,
@@ -60,7 +60,7 @@ pub trait Sketch: Sized {
         effects: &mut dyn Effects<Volatile<Self>>,
     );
 
-    /// The application asks for something.
+    /// Handles a request from the application.
     fn submit(
         &self,
         me: ProcessId,
@@ -69,7 +69,7 @@ pub trait Sketch: Sized {
         effects: &mut dyn Effects<Volatile<Self>>,
     );
 
-    /// A timer has fired.
+    /// Handles a timeout.
     fn timeout(
         &self,
         me: ProcessId,
@@ -82,8 +82,8 @@ pub trait Sketch: Sized {
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 }
 
-/// A sketch as a [`Protocol`]. A crash erases all that a process knows. What is durable is only the number of its starts: with
-/// it a process tells responses to calls of its own from responses to calls before a crash, as a connection would.
+/// A sketch as a [`Protocol`]. A crash erases everything except a process's start count. Like a
+/// connection, the count lets the process recognise responses to calls made before a crash.
 #[derive(Clone, Copy, Debug)]
 pub struct Volatile<S>(pub S);
 
@@ -102,16 +102,16 @@ impl<T: Debug> Debug for Up<T> {
     }
 }
 
-/// A call, among all of its process: the start, and the number of the call since then. A response echoes it.
+/// Identifies a call among all calls of its process. The response echoes this id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct CallId {
     /// The number of the caller's start, from 1.
     pub start: u8,
-    /// The number of the call since then, from 1.
+    /// The number of the call since that start, from 1.
     pub number: u8,
 }
 
-/// A process has started: the only record.
+/// The only disk record, which says that the process has started.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Started;
 
@@ -197,8 +197,8 @@ impl<S: Sketch> Protocol for Volatile<S> {
     }
 }
 
-/// A sketch's processes in an environment, with the claims, and what is expected of each. Fair runs deliver each message that is
-/// not lost, and recover each process that may recover.
+/// Builds a sketch's model, with its properties and their expected verdicts. Fair runs deliver each
+/// message that is not lost, and recover each process that may recover.
 fn claimed<S, A>(
     parameters: &Parameters,
     sketch: S,

@@ -1,37 +1,37 @@
-//! The parameters of the sketches, and how each of them reads.
+//! The parameters of the sketches, and the interpretations of each sketch.
 
 use clap::{ArgAction, Args};
 use serde::Serialize;
 
 use crate::system::{Environment, PROCESSES_MAX};
 
-/// Two readings of participants.
+/// Two interpretations of the sketch's participants.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Participants {
-    /// As printed: their methods are empty, so that `prepare` returns what counts as No.
+    /// The methods are empty, as printed, so the result of `prepare` counts as No.
     Empty,
-    /// As the comments in their methods say: they vote by their own state.
+    /// Participants vote according to their state, as the sketch's comments describe.
     Voting,
 }
 
-/// Two readings of a node's `peers`, more than half of which have to vote for it.
+/// Two interpretations of `peers`. A node needs the votes of more than half of its peers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Peers {
-    /// All others.
+    /// All other nodes.
     Others,
     /// All nodes. A node rejects its own request for a vote, because the term is not newer.
     All,
 }
 
-/// Two readings of the number that an acceptor compares with.
+/// Two interpretations of the number with which an acceptor compares ballots.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compares {
     /// The ballot of the accepted value: a promise changes nothing.
     Accepted,
-    /// The promised ballot: it is not higher than itself, so that the acceptor rejects what it has promised to accept.
+    /// The promised ballot. The comparison is strict, so the acceptor rejects that ballot's Accept.
     Promised,
 }
 
@@ -39,11 +39,11 @@ pub enum Compares {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Which {
-    /// Two-phase commit, with such participants.
+    /// Two-phase commit, with the given interpretation of participants.
     TwoPhaseCommit(Participants),
-    /// Raft, with such peers.
+    /// Raft, with the given interpretation of peers.
     Raft(Peers),
-    /// Paxos, with acceptors that compare with this.
+    /// Paxos, with the given interpretation of the acceptor's comparison.
     Paxos(Compares),
 }
 
@@ -88,7 +88,7 @@ impl Parameters {
         }
     }
 
-    /// How many processes there are.
+    /// The number of processes.
     fn processes(&self) -> u32 {
         let others = match self.sketch {
             Which::TwoPhaseCommit(_) => 1,
@@ -98,11 +98,11 @@ impl Parameters {
         u32::from(self.members) + others
     }
 
-    /// Why these parameters make no sense, if they do not.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.members == 0 {
             return Err("--members must be at least 1".into());

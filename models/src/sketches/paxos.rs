@@ -1,6 +1,6 @@
-//! A sketch of Paxos. An acceptor compares the ballot of Prepare and of Accept with one number of its own, and rejects what is not
-//! higher. A promise returns the accepted value without its ballot. No rule says which value a proposer proposes: its own, or any
-//! returned one.
+//! A sketch of Paxos. An acceptor stores one number, and rejects any Prepare or Accept whose ballot
+//! is not higher. A promise returns the accepted value without its ballot. A proposer may propose
+//! its own value or any returned value, because no rule restricts the choice.
 //!
 //! Rejections are not sent, since no rule of the sketch reacts to them.
 
@@ -30,34 +30,34 @@ use crate::system::{Action, Application, NetworkKind, Process, System, SystemSta
 /// The sketch.
 #[derive(Clone, Copy, Debug)]
 pub struct Paxos {
-    /// How many proposers: processes from 0.
+    /// The number of proposers. Their ids start at 0.
     pub proposers: u16,
-    /// How many acceptors: the others.
+    /// The number of acceptors. Their ids follow the proposers' ids.
     pub acceptors: u16,
     /// The number that an acceptor compares with.
     pub compares: Compares,
 }
 
-/// A value. Each proposer has one of its own: its index and one.
+/// A value. Each proposer's own value is its index plus one.
 pub type Value = u16;
 
 /// The phase of a proposer.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub enum Proposer {
-    /// It has not prepared yet.
+    /// The proposer has not sent Prepare yet.
     Idle,
-    /// It has sent Prepare.
+    /// The proposer has sent Prepare.
     Preparing {
-        /// Its ballot.
+        /// The proposer's ballot.
         ballot: Ballot,
         /// The acceptors that have promised.
         promises: BTreeSet<ProcessId>,
-        /// The values that they have returned.
+        /// The values returned with the promises.
         returned: BTreeSet<Value>,
     },
-    /// It has sent Accept.
+    /// The proposer has sent Accept.
     Accepting {
-        /// Its ballot.
+        /// The proposer's ballot.
         ballot: Ballot,
         /// The proposed value.
         value: Value,
@@ -69,18 +69,18 @@ pub enum Proposer {
 /// The state of an acceptor.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Acceptor {
-    /// The ballot that it compares with.
+    /// The ballot with which the acceptor compares requests.
     pub number: Option<Ballot>,
-    /// The value that it has accepted.
+    /// The accepted value.
     pub accepted: Option<Value>,
 }
 
 /// The state of a process.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub enum State {
-    /// A proposer's.
+    /// The state of a proposer.
     Proposer(Proposer),
-    /// An acceptor's.
+    /// The state of an acceptor.
     Acceptor(Acceptor),
 }
 
@@ -120,7 +120,7 @@ pub enum Message {
 pub enum Request {
     /// Prepare a ballot of this round.
     Prepare(u64),
-    /// Propose this value, if it is the proposer's own or was returned: the choice that no rule makes.
+    /// Propose this value, if it is the proposer's own or was returned. The sketch allows either.
     Propose(Value),
 }
 
@@ -128,7 +128,7 @@ pub enum Request {
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Chosen(pub Value);
 
-/// A part of a run, with letters for its values.
+/// Formats a part of a run, with values shown as letters.
 fn in_letters(part: &dyn Any) -> Option<String> {
     let letter = |value: &Value| Letter((*value).into());
     let letters =
@@ -377,7 +377,7 @@ impl Application<Processes> for Clients {
 pub type Model = System<Processes, Clients>;
 type ModelState = SystemState<Processes, Clients>;
 
-/// The model under these parameters, and what is claimed of it, as if the sketch were the protocol.
+/// Builds the sketch's model, with the properties of the real protocol.
 pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
     let sketch = Paxos {
         proposers: parameters.values.into(),

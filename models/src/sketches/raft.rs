@@ -1,10 +1,11 @@
-//! A sketch of Raft. A node that times out requests votes of its peers, one after the other; with enough votes it leads, and
-//! sends its whole log once. A node grants its vote if the term is newer than its own and the node has voted for nobody. It does
-//! not adopt the term, and never resets its vote. A node that receives a log, leaders included, replaces its own log with it,
-//! unless its own term is higher. No leader steps down, and nothing commits.
+//! A sketch of Raft. A node that times out requests votes from its peers in turn. With enough
+//! votes, it becomes leader and sends its whole log once. A node grants its vote if the term is
+//! newer than its own and it has never voted. It neither adopts the term nor resets its vote. Any
+//! node, even a leader, replaces its log with a received one unless its own term is higher. No
+//! leader steps down, and no entry is committed.
 //!
-//! As printed, no entry is ever appended: claims about logs are vacuous. With commands, a leader appends each command and sends
-//! its log again.
+//! The printed sketch never appends an entry, so log properties hold vacuously. If commands are
+//! enabled, a leader appends each command and resends its log.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +28,7 @@ use crate::system::{Application, Envelope, Process, System, SystemState};
 /// The sketch.
 #[derive(Clone, Copy, Debug)]
 pub struct Raft {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: u16,
     /// The nodes that a node calls.
     pub peers: Peers,
@@ -36,7 +37,7 @@ pub struct Raft {
 /// A term.
 pub type Term = u8;
 
-/// An entry of a log. No rule of the sketch reads the term; claims about logs do.
+/// A log entry. Only the properties read its term; the sketch does not.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Entry {
     /// The term of the leader that has appended it.
@@ -52,21 +53,21 @@ pub enum Role {
     Follower,
     /// Has campaigned.
     Candidate,
-    /// Has won an election, and leads for good.
+    /// Has won an election, and leads permanently.
     Leader,
 }
 
-/// A call without a response yet, by the index of the called peer.
+/// A pending call, with the index of the called peer.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Call {
-    /// `vote`.
+    /// A call of `vote`.
     Vote {
         /// The peer's index.
         peer: u16,
         /// Votes so far, including the candidate's own.
         votes: u16,
     },
-    /// `append_entries`.
+    /// A call of `append_entries`.
     Append {
         /// The peer's index.
         peer: u16,
@@ -76,28 +77,28 @@ pub enum Call {
 /// The state of a node.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub struct State {
-    /// Its role.
+    /// The node's role.
     pub role: Role,
-    /// The term of its own last campaign, from 1; 0 before that.
+    /// The term of the node's last campaign, or 0 before the first.
     pub term: Term,
     /// The candidate that the node has voted for last.
     pub voted_for: Option<ProcessId>,
-    /// Its log.
+    /// The node's log.
     pub log: Vec<Entry>,
-    /// The call that it waits for.
+    /// The pending call.
     pub call: Option<Call>,
-    /// Its last call.
+    /// The id of the node's latest call.
     pub last: CallId,
 }
 
 /// A call of a peer's method, or its answer.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
-    /// `vote`.
+    /// A call of `vote`.
     Vote(CallId, Term),
     /// The response to `vote`: whether the vote is granted.
     Voted(CallId, bool),
-    /// `append_entries`.
+    /// A call of `append_entries`.
     Append(CallId, Term, Vec<Entry>),
     /// The response to `append_entries`: whether the log was replaced.
     Appended(CallId, bool),
@@ -372,7 +373,7 @@ properties! {
         title "If there is no leader, a candidate can still get a vote";
 }
 
-/// The model under these parameters, and what is claimed of it, as if the sketch were the protocol.
+/// Builds the sketch's model, with the properties of the real protocol.
 pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
     let sketch = Raft {
         nodes: parameters.members,
@@ -429,13 +430,13 @@ fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process
     )
 }
 
-/// Also across a crash, which erases a term that is not durable.
+/// A node's term must not decrease, even in a crash, which erases a volatile term.
 fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
     term(before) <= term(now)
 }
 
-/// A vote is never reset but by a crash: only a server that has not voted yet grants one.
+/// Only a crash resets a vote, so only a server that has not voted yet can grant one.
 fn can_elect(_: &Model, state: &ModelState) -> bool {
     let mut processes = state.processes();
     processes.any(|(_, process)| {

@@ -1,6 +1,6 @@
-//! A sketch of two-phase commit. A coordinator calls `prepare` of each participant in turn. At the first refusal it calls
-//! `rollback` of all participants, including those that it has not asked; otherwise it calls `commit` of each in turn. There is no
-//! log, no timeout and no retry.
+//! A sketch of two-phase commit. A coordinator calls `prepare` of each participant in turn. At the
+//! first refusal it calls `rollback` of all participants, including those that it has not asked;
+//! otherwise it calls `commit` of each in turn. There is no log, no timeout and no retry.
 
 use std::fmt::{self, Debug};
 
@@ -24,16 +24,16 @@ use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WIT
 /// The sketch.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommit {
-    /// How many participants.
+    /// The number of participants.
     pub participants: u16,
-    /// How they vote.
+    /// How the participants vote.
     pub reading: Participants,
 }
 
 /// A participant's methods.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Method {
-    /// Returns whether it agrees.
+    /// Returns the participant's vote.
     Prepare,
     /// Returns nothing.
     Commit,
@@ -75,7 +75,7 @@ pub enum Participant {
 pub enum State {
     /// Process 0.
     Coordinator(Coordinator),
-    /// All others.
+    /// Every other process.
     Participant(Participant),
 }
 
@@ -97,7 +97,7 @@ impl Debug for State {
 /// A call of a method, or its return.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
-    /// A call, within a call of `commit`.
+    /// A call to a participant, made during the application's call of `commit`.
     Call {
         /// The number of the application's call of `commit`, from 1.
         number: u8,
@@ -110,7 +110,7 @@ pub enum Message {
         number: u8,
         /// The method.
         method: Method,
-        /// Whether the participant votes Yes; false of the other methods.
+        /// Whether the participant votes Yes. Always false for methods other than `prepare`.
         agrees: bool,
     },
 }
@@ -118,11 +118,11 @@ pub enum Message {
 /// A request of the application.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Request {
-    /// Participant: work for the transaction.
+    /// Asks a participant to work on the transaction.
     Work,
-    /// Participant: abort the work, if it has not voted.
+    /// Asks a participant to abort its work, unless it has voted.
     GiveUp,
-    /// Coordinator: `commit`, the application's call of this number.
+    /// Calls the coordinator's `commit`. The field numbers the application's calls.
     Commit(u8),
 }
 
@@ -139,7 +139,7 @@ impl TwoPhaseCommit {
         (1..=self.participants).map(ProcessId)
     }
 
-    /// Calls a method of participant `of`. Behind the last participant, begins the next phase or returns to the application.
+    /// Calls participant `of`. After the last participant, begins the next phase or returns.
     fn call(
         &self,
         coordinator: &mut Coordinator,
@@ -195,7 +195,6 @@ impl TwoPhaseCommit {
     }
 }
 
-/// The first participant.
 const FIRST: ProcessId = ProcessId(1);
 
 impl Sketch for TwoPhaseCommit {
@@ -291,7 +290,7 @@ impl Sketch for TwoPhaseCommit {
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     sketch: TwoPhaseCommit,
-    /// How often the application may call `commit`; it calls again as long as no call has returned.
+    /// The maximum number of `commit` calls. The application retries until one returns.
     calls: u8,
     /// Whether the application may abort work at a participant.
     gives_up: bool,
@@ -351,7 +350,7 @@ pub type Model = System<Processes, Caller>;
 type ModelState = SystemState<Processes, Caller>;
 
 properties! {
-    /// A vote of Yes is a promise, and survives a crash (Bernstein, Hadzilacos, Goodman 1987, §7.4).
+    /// A Yes vote is binding and survives a crash (Bernstein, Hadzilacos, Goodman 1987, §7.4).
     pub CAN_STILL_COMMIT = "whoever has promised can still commit",
         title "A participant that has voted Yes can still commit";
 }
@@ -361,7 +360,7 @@ fn participant(case: usize) -> ProcessId {
     ProcessId(case as u16 + 1)
 }
 
-/// The model under these parameters, and what is claimed of it, as if the sketch were the protocol.
+/// Builds the sketch's model, with the properties of the real protocol.
 pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     let sketch = TwoPhaseCommit {
         participants: parameters.members,
@@ -438,7 +437,7 @@ fn committed_never_prepared(_: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// No live participant that has voted Yes and has not decided has lost its work.
+/// Every running participant that has voted Yes and is undecided still has its work.
 fn can_still_commit(_: &Model, state: &ModelState) -> bool {
     let told = told(&state.view);
     state.live().all(|(id, knows)| {

@@ -25,7 +25,7 @@ use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Titles};
 use crate::{atomic_commit, cost};
 
-/// The published rules, of the type that mutants have: what is generic over the protocol is compiled once for both.
+/// The published rules with the mutants' type, so that generic code is compiled only once.
 const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of three-phase commit.

@@ -28,13 +28,13 @@ pub fn clients(parameters: &Parameters) -> Clients {
     }
 }
 
-/// The protocol that these parameters describe, by the given rules. The parameters are valid.
+/// Builds the protocol with the given rules. The parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> ThreePhaseCommit<R> {
     ThreePhaseCommit::with_rules(usize::from(parameters.participants), rules)
         .expect("valid parameters")
 }
 
-/// The model of a protocol under these parameters, and what is claimed of it.
+/// Builds the model of a protocol and its properties.
 pub fn model<P: AnyThreePhaseCommit>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let properties = properties::properties(parameters);
     let environment = parameters.environment.clone();

@@ -1,4 +1,4 @@
-//! Bugs of three-phase commit, each with the property that it must break and the instance that shows it.
+//! Three-phase commit mutants, each with its violated property and an instance that shows it.
 
 use quorate::protocol::Effect;
 use quorate::three_phase_commit::{
@@ -11,16 +11,16 @@ use super::{properties, protocol};
 use crate::atomic_commit;
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 
-/// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
+/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
 pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>;
 
-/// A wrong three-phase commit.
+/// A mutant of three-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
-/// Where its bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, ThreePhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
-    /// The wrong protocol.
+    /// Builds the protocol with this mutant's bug.
     pub fn protocol(&self, parameters: &Parameters) -> MutatedThreePhaseCommit {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
@@ -121,7 +121,7 @@ wrong_rule!(
     }
 );
 
-/// A participant that is committable already acknowledges no more.
+/// A participant that is already committable does not repeat its acknowledgement.
 fn acknowledges_once(before: &State, after: &State, mut effects: Effects) -> Effects {
     let acknowledges = |effect: &Effect<_>| {
         matches!(

@@ -47,8 +47,8 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 2 participants, one transaction that the application does not abort, and a synchronous network: each
-    /// message is delivered once, unless its sender's crash takes it along, and timers are accurate.
+    /// 2 participants, one transaction without application aborts, and a synchronous network.
+    /// Timers are accurate, and each message is delivered once unless its sender crashes.
     fn default() -> Self {
         Self {
             framework: Framework::System,
@@ -67,11 +67,11 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.participants == 0 {
             return Err("--participants must be at least 1".into());

@@ -1,8 +1,8 @@
-//! What three-phase commit claims: it is atomic and does not block where failures can be told from slowness, and
-//! where it is not, or does.
+//! Properties of three-phase commit. The protocol is atomic and non-blocking if failures can be
+//! distinguished from delays. Other environments have expected violations.
 //!
-//! Conditions are those of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in Database
-//! Systems*, 1987, §7.3 and §7.5.
+//! Conditions are those of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
+//! Database Systems*, 1987, §7.3 and §7.5.
 
 use quorate::protocol::ProcessId;
 use quorate::three_phase_commit::{
@@ -24,7 +24,7 @@ use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, NetworkKind, Process, System, SystemState, Timers};
 
-/// Three-phase commit, by whatever rules.
+/// Three-phase commit, or one of its mutants.
 pub trait AnyThreePhaseCommit: Like<ThreePhaseCommit> + 'static {}
 impl<P: Like<ThreePhaseCommit> + 'static> AnyThreePhaseCommit for P {}
 
@@ -36,19 +36,19 @@ properties! {
         title "Agreement despite a network partition",
         reason "Each side of a partition takes the other for crashed, and terminates the \
                 transaction alone.";
-    /// Agreement, which wrong timers break in the same way.
+    /// Agreement, which false suspicions from inaccurate timeouts violate.
     pub AGREEMENT_ERRING = "agreement, though timers err",
         title "Agreement despite inaccurate timeouts",
         reason "A process that is wrongly suspected keeps running, so two coordinators can decide \
                 differently.";
-    /// Agreement, which three phases do not give without the termination protocol.
+    /// Agreement, which is violated without the termination protocol.
     pub AGREEMENT_ALONE = "agreement without the termination protocol",
         reason "Each participant decides alone after a timeout, and only some may have received \
                 PreCommit.";
-    /// Non-blocking, its safety half: no process is committed while an operational one is uncertain.
+    /// The safety part of non-blocking: no process commits while an operational one is uncertain.
     pub NONE_UNCERTAIN = "nobody commits while an operational process is uncertain (NB)",
         title "No process commits while an operational one is uncertain";
-    /// Non-blocking: every process that takes part and does not fail decides, despite other failures.
+    /// Non-blocking: every participating process that stays up decides, even if others fail.
     pub NON_BLOCKING = "whoever does not fail decides: non-blocking",
         title "Every operational process eventually decides (non-blocking)";
     /// Recovery: a recovered process eventually decides (AC5).
@@ -60,7 +60,7 @@ properties! {
         title "A participant takes over as coordinator";
 }
 
-/// The properties that apply under these parameters, with what is expected of each.
+/// The properties that apply under these parameters, with their expected verdicts.
 pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
@@ -99,7 +99,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // An abort that was told is not forced: if others then err, a crash lets a process be told commit.
+    // Aborts are written lazily. Without agreement, a process may thus abort, crash, then commit.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
@@ -128,7 +128,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
     properties.into_iter().map(without_network).collect()
 }
 
-/// All claims about fair runs, as if each were a theorem.
+/// All liveness properties, each marked as expected to hold.
 pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let processes = usize::from(parameters.participants) + 1;
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);
@@ -181,7 +181,7 @@ pub fn claims<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Property<M
     properties.map(without_network).into()
 }
 
-/// Whether a claim about fair runs holds under these parameters, if it is made.
+/// The expected verdict of a liveness property, or `None` if the property is not checked.
 fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
     let environment = &parameters.environment;
     let fails = environment.crashes > 0
@@ -195,7 +195,7 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
         }
         RECOVERED_LEARN => {
             let recovers = environment.crashes > 0 && environment.recovery;
-            // Total failure: if all have failed while they were undecided, all ask, and nobody knows.
+            // If all processes fail while undecided (total failure), none knows the outcome.
             let somebody_never_fails =
                 usize::from(environment.crashes) < usize::from(parameters.participants) + 1;
             (recovers && is_synchronous(parameters)).then_some(somebody_never_fails)
@@ -208,15 +208,15 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
     }
 }
 
-/// The fairness assumptions of the claims.
+/// The fairness assumptions of the properties.
 pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
-    // Without failures and aborts nothing has to be said twice.
+    // Without failures and aborts, no message needs to be resent.
     let fails = environment.crashes > 0 || environment.drops > 0 || environment.partitions > 0;
     let aborts = parameters.aborts || parameters.requests == RequestOrder::Any;
     if environment.timers != Timers::Never && (fails || aborts) {
-        // They fire only at rest, so that one which fires again and again disables the others again and again.
+        // Accurate timers fire only when the system is idle, so one can starve the others.
         fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()
@@ -234,13 +234,13 @@ pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness
     fairness
 }
 
-/// Whether failures can be told from slowness.
+/// Whether failures can be distinguished from delays.
 pub fn is_synchronous(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     environment.timers == Timers::Accurate && environment.partitions == 0
 }
 
-/// The name under which agreement is claimed: where it fails, of what makes it fail.
+/// The name of the agreement property. If a violation is expected, the name states its cause.
 fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     if holds {
         AGREEMENT
@@ -256,7 +256,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     }
 }
 
-/// Whether the protocol is atomic there, if that is claimed.
+/// Whether the protocol is expected to be atomic, or `None` if atomicity is not checked.
 fn is_atomic(parameters: &Parameters) -> Option<bool> {
     let environment = &parameters.environment;
     let errs = environment.timers == Timers::Asynchronous
@@ -266,7 +266,8 @@ fn is_atomic(parameters: &Parameters) -> Option<bool> {
         OnFailure::Terminate => Some(!errs),
         OnFailure::DecideAlone if errs => Some(false),
         OnFailure::DecideAlone if !crashes => Some(true),
-        // It takes a broadcast to at least two, that a crash cuts short; on a set none is.
+        // A violation needs a crash to interrupt a broadcast to at least two participants. That
+        // cannot happen on a set network.
         OnFailure::DecideAlone => {
             let is_cut_short = environment.network != NetworkKind::Set;
             let is_noticed = environment.timers == Timers::Accurate;
@@ -291,7 +292,7 @@ fn is_operational<P: AnyThreePhaseCommit>(
     })
 }
 
-/// The process's disk says that it takes part, and not the outcome.
+/// Whether the process's disk records its participation but no outcome.
 fn is_in_doubt<P: AnyThreePhaseCommit>(
     state: &ModelState<P>,
     process: ProcessId,
@@ -304,7 +305,7 @@ fn is_in_doubt<P: AnyThreePhaseCommit>(
     )
 }
 
-/// Nobody has told commit while a process that has not failed is uncertain.
+/// No process has output a commit while an operational process is uncertain.
 pub fn none_uncertain<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     let committed = state.view.transactions.iter();
     let mut committed = committed.filter(|(_, told)| !told.committed.is_empty());
@@ -316,7 +317,7 @@ pub fn none_uncertain<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P
 
 /// A participant promises to commit a transaction only if it was working on it.
 fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
-    // A recovery makes no promises, it remembers them.
+    // Recovery only restores earlier promises.
     let (Some(before), Some(now)) = (before.state(), now.state()) else {
         return true;
     };
@@ -327,7 +328,7 @@ fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process
     })
 }
 
-/// A participant coordinates.
+/// Whether a participant has taken over as the coordinator.
 fn terminates<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     state.live().any(|(id, knows)| {
         id != ProcessId(0)

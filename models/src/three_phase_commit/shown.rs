@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its standing in each transaction, and the responses that it collects as the coordinator.
+//! The Explorer's display of a process: its transactions, and the responses that it has collected.
 
 use itertools::Itertools;
 use quorate::atomic_commit::name;
@@ -51,7 +51,7 @@ impl Shown for State {
     }
 }
 
-/// The process's part in the round of messages that goes on.
+/// Describes the process's part in the current round of messages.
 fn responses(undecided: &Undecided) -> Vec<String> {
     let participants = &undecided.participants;
     let mut lines = match &undecided.round {

@@ -12,7 +12,7 @@ use crate::refinable::{evaluator, number};
 use crate::system::refinement::{AbstractState, Abstraction};
 use crate::system::{Envelope, Event, Process};
 
-/// The correspondence for two-phase commit alone, and for an application that embeds it.
+/// The refinement mapping for two-phase commit, alone or embedded in an application.
 pub(crate) struct Mapping {
     evaluator: Evaluator,
     participants: u16,
@@ -20,7 +20,7 @@ pub(crate) struct Mapping {
     transactions: u8,
 }
 
-/// The meaning of an event.
+/// The meaning of an event in the abstract protocol.
 pub(crate) enum Meaning {
     /// The application begins a transaction in which every participant takes part.
     EnlistsAll(TransactionId),
@@ -67,7 +67,7 @@ impl Meaning {
             Message::Decision { .. } | Message::Acknowledge { .. } => {
                 Self::Decides(from, transaction, Decision::Commit)
             }
-            // The abstract coordinator may abort without a reason, so it needs no No vote.
+            // The abstract coordinator may abort at any time, so a No vote maps to no action.
             Message::Vote { .. } | Message::Inquire { .. } => return None,
         })
     }
@@ -103,7 +103,7 @@ fn presume_abort(state: &mut AbstractState<'_>, transaction: TransactionId) {
     }
 }
 
-/// A repeated enlistment is no abstract action.
+/// Enlists a process. A repeated enlistment maps to no abstract action.
 fn enlist(state: &mut AbstractState<'_>, process: ProcessId, transaction: TransactionId) {
     let arguments = [element(transaction), process.0.into()];
     if !state.has("takes_part", &arguments) {
@@ -178,7 +178,7 @@ impl Mapping {
         }
     }
 
-    /// The rule that a disk violates by lacking a vote or a commit of the abstract state.
+    /// The violated rule, if a disk lacks a vote or a commit that the abstract state has.
     pub fn missing_on_disk(
         state: &AbstractState<'_>,
         process: ProcessId,

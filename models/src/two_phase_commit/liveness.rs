@@ -1,7 +1,8 @@
-//! What two-phase commit claims about fair runs: that what is to happen does happen, and where it need not.
+//! Liveness properties of two-phase commit, including their expected violations.
 //!
-//! AC4 and AC5 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
-//! Database Systems*, 1987, §7.3; blocking is their §7.4. `specs/two-phase-commit/TwoPhaseCommit.tla` has the same claims.
+//! AC4 and AC5 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and
+//! Recovery in Database Systems*, 1987, §7.3; blocking is their §7.4.
+//! `specs/two-phase-commit/TwoPhaseCommit.tla` has the same properties.
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{COORDINATOR, Phase, Progress, State, Status, TransactionId};
@@ -31,23 +32,24 @@ properties! {
     /// Presumed abort: a commit need not be remembered forever.
     pub COMMIT_FORGOTTEN = "a commit is forgotten when all have acknowledged it",
         title "The coordinator eventually forgets every commit";
-    /// Non-blocking: no participant that has promised waits for a process that is down. Two-phase commit does not have this property.
+    /// Non-blocking: no prepared participant waits for a crashed process. The protocol violates it.
     pub NON_BLOCKING = "nobody in doubt waits for a process that is down for good",
         title "Prepared participants decide despite a permanent crash",
         reason BLOCKS;
-    /// Cooperative termination: if one participant knows the outcome and stays up, each one in doubt that stays up learns it.
+    /// Cooperative termination: if one surviving participant knows the outcome, every surviving
+    /// participant in doubt learns it.
     pub ONE_KNOWS_ALL_LEARN = "if one participant knows, whoever is in doubt learns",
         title "If a live participant has decided, its peers decide too",
         reason "A prepared participant learns from its peers only with --cooperative, and only if \
                 it can reach them.";
-    /// Every participant that has promised decides, and so does the coordinator. Presumed abort gives this up.
+    /// The coordinator and every prepared participant decide. Presumed abort violates this.
     pub EVERYBODY_DECIDES = "everybody who took part decides",
         title "The coordinator, too, decides every prepared transaction",
         reason "Under presumed abort, a coordinator that crashes before it commits forgets the \
                 transaction and never decides it; prepared participants still ask, and abort.";
 }
 
-/// All claims, as if each were a theorem.
+/// All liveness properties, each marked as expected to hold.
 pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let participants = usize::from(parameters.participants);
     let transactions = epochs(&parameters.environment) * usize::from(parameters.transactions);
@@ -152,7 +154,7 @@ pub fn claims<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Mod
     properties.map(without_network).into()
 }
 
-/// The claims that apply under these parameters, with what is expected of them.
+/// The properties that apply under these parameters, with their expected verdicts.
 pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
@@ -164,7 +166,7 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         IN_DOUBT_DECIDES | COMMIT_FORGOTTEN => {
             (times_out && !for_good && !parted_for_good).then_some(true)
         }
-        // Blocking: the coordinator may be what is gone.
+        // The protocol blocks if the coordinator stays down.
         NON_BLOCKING => (times_out && for_good).then_some(false),
         ONE_KNOWS_ALL_LEARN => {
             (times_out && for_good && parameters.participants > 1 && environment.drops > 0)
@@ -189,8 +191,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// The goal after any faults on an unreliable network. The coordinator must recover, but half of the
-/// participants may stay down.
+/// The goal after any faults on an unreliable network. The coordinator must recover, but half of
+/// the participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -207,13 +209,13 @@ pub(super) fn goals<P: AnyTwoPhaseCommit>(
     (vec![Property::holds(DOUBT_ENDS, is_over)], settling)
 }
 
-/// The fairness assumptions of the claims: only those that may be needed under these parameters.
+/// The fairness assumptions that the properties may need under these parameters.
 pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     if environment.timers != Timers::Never && is_lossy(parameters) {
-        // Accurate timers fire only at rest, so that one which fires again and again disables the others
-        // again and again: a bag has a run in which inquiries keep the coordinator from its deadline.
+        // Accurate timers fire only when the system is idle, so one can starve the others. On a bag
+        // network, repeated inquiries can postpone the coordinator's deadline forever.
         let only_at_rest = environment.timers == Timers::Accurate || environment.stabilises;
         fairness.push(Fairness {
             strength: match only_at_rest {
@@ -235,13 +237,13 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     fairness
 }
 
-/// Whether something may be lost that was said, or was to be said.
+/// Whether a message can be lost, before or after it is sent.
 fn is_lossy(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// Two participants; where they are one, nothing is claimed of them.
+/// The transaction and two participants of a case. The case is vacuous if they are the same.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,
@@ -256,7 +258,7 @@ fn is_up<P: AnyTwoPhaseCommit>(state: &ModelState<P>, process: ProcessId) -> boo
     state.processes[process.index()].is_up()
 }
 
-/// The participant's promise is on its disk, and no outcome is.
+/// Whether the participant's disk records its Yes vote but no outcome.
 fn in_doubt<P: AnyTwoPhaseCommit>(
     state: &ModelState<P>,
     participant: ProcessId,
@@ -269,7 +271,7 @@ fn in_doubt<P: AnyTwoPhaseCommit>(
     )
 }
 
-/// The process has told an outcome.
+/// Whether the process has output an outcome.
 fn decided<P: AnyTwoPhaseCommit>(
     state: &ModelState<P>,
     process: ProcessId,
@@ -279,7 +281,7 @@ fn decided<P: AnyTwoPhaseCommit>(
     told.is_some_and(|told| told.has_decided(process))
 }
 
-/// The coordinator's disk remembers that it has committed.
+/// Whether the coordinator's disk still has the commit record.
 fn remembers_commit<P: AnyTwoPhaseCommit>(
     state: &ModelState<P>,
     transaction: TransactionId,

@@ -32,14 +32,14 @@ pub fn clients(parameters: &Parameters) -> Clients {
     }
 }
 
-/// The protocol that these parameters describe, by the given rules. The parameters are valid.
+/// Builds the protocol with the given rules. The parameters must be valid.
 pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> TwoPhaseCommit<R> {
     TwoPhaseCommit::with_rules(usize::from(parameters.participants), rules)
         .expect("valid parameters")
         .cooperative(parameters.cooperative)
 }
 
-/// The model of a protocol under these parameters, and what is claimed of it.
+/// Builds the model of a protocol and its properties.
 pub fn model<P: AnyTwoPhaseCommit>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     properties.extend(liveness::properties(parameters));

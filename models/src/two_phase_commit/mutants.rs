@@ -1,4 +1,4 @@
-//! Bugs of two-phase commit, each with the property that it must break and the instance that shows it.
+//! Two-phase commit mutants, each with its violated property and an instance that shows it.
 
 use quorate::protocol::{Effect, ProcessId};
 use quorate::two_phase_commit::{
@@ -11,21 +11,21 @@ use super::{liveness, properties, protocol};
 use crate::atomic_commit;
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 
-/// All mutants are of one type: rules as a trait object, wrapped for those whose bug is no rule.
+/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
 pub type MutatedTwoPhaseCommit = Mutated<TwoPhaseCommit<&'static dyn Rules>>;
 
-/// The published protocol, as the type that its mutants have. Generic code is then compiled once for both.
+/// The correct protocol with its mutants' type, so that generic code is compiled only once.
 pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
     Mutated::of(protocol(parameters, &Published as &dyn Rules))
 }
 
-/// A wrong two-phase commit.
+/// A mutant of two-phase commit.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
-/// Where its bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, TwoPhaseCommit<&'static dyn Rules>>;
 
 impl Mutant {
-    /// The wrong protocol.
+    /// Builds the protocol with this mutant's bug.
     pub fn protocol(&self, parameters: &Parameters) -> MutatedTwoPhaseCommit {
         self.bug
             .put_into(|wrong| protocol(parameters, wrong.unwrap_or(&Published)))
@@ -122,7 +122,7 @@ wrong_rule!(
 wrong_rule!(
     PreparedPeersDecide,
     fn in_doubt(&self, peers: usize) -> Option<Decision> {
-        // All of no peers are prepared.
+        // Without peers, "all peers are prepared" is vacuously true.
         (peers == 0).then_some(Decision::Commit)
     }
 );
@@ -159,7 +159,7 @@ wrong_rule!(
 
 type Effects = Vec<Effect<TwoPhaseCommit<&'static dyn Rules>>>;
 
-/// Moves a coordinator's commit record behind everything else.
+/// Moves a coordinator's commit record after all other effects.
 fn logged_last(mut effects: Effects) -> Effects {
     let is_commit = |effect: &_| matches!(effect, Effect::Persist(Record::Commit { .. }));
     effects.sort_by_key(is_commit);

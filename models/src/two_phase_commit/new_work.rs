@@ -9,7 +9,7 @@ use crate::system::{NewWork, Process};
 
 type Requests = Vec<(ProcessId, Request)>;
 
-/// With more participants, the orders of one more transaction's messages dominate the search.
+/// With more participants, the interleavings of an extra transaction dominate the search.
 pub(super) const PARTICIPANTS_MAX: u16 = 4;
 
 /// The client is faster than the timers, so no deadline has a reason to abort its transaction.

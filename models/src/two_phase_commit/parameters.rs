@@ -68,11 +68,11 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Refuses parameters that make no sense.
+    /// Validates the parameters.
     ///
     /// # Errors
     ///
-    /// A sentence that names the parameter and says what to do.
+    /// Returns a message that names the invalid parameter and says how to fix it.
     pub fn validate(&self) -> Result<(), String> {
         if self.participants == 0 {
             return Err("--participants must be at least 1".into());
@@ -96,8 +96,8 @@ impl Parameters {
             .validate(1 + usize::from(self.participants))
     }
 
-    /// The sets of processes that are interchangeable among themselves: the participants. More
-    /// than seven have too many permutations, so they are exchanged within groups of four.
+    /// The sets of interchangeable participants. More than seven participants have too many
+    /// permutations, so they are permuted only within groups of four.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         let all: Vec<ProcessId> = (1..=self.participants).map(ProcessId).collect();
         let groups = all.chunks(if all.len() > 7 { 4 } else { 7 });

@@ -1,4 +1,4 @@
-//! What each message and each output of two-phase commit promises about the step that makes it.
+//! Conditions that a two-phase commit step must satisfy to produce each message or output.
 //!
 //! These properties restate the protocol without [`quorate::two_phase_commit::Rules`].
 
@@ -131,7 +131,7 @@ fn states_its_status<P: AnyTwoPhaseCommit>(step: &ProtocolStep<'_, P>) -> bool {
     let is_decided = |transaction, decision| match decision {
         Decision::Commit => is_committed(after, transaction),
         Decision::Abort if is_committed(before, transaction) => false,
-        // A coordinator presumes that what it does not know is aborted.
+        // The coordinator presumes that an unknown transaction is aborted.
         Decision::Abort if step.process == COORDINATOR => progress(after, transaction).is_none(),
         Decision::Abort => {
             status(after, transaction) == Some(&Status::Aborted) || is_retired(after, transaction)

@@ -1,7 +1,7 @@
-//! What two-phase commit claims, over what processes have told.
+//! Safety properties of two-phase commit, stated over the outputs of its processes.
 //!
-//! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
-//! Database Systems*, 1987, §7.3.
+//! AC1–AC4 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery
+//! in Database Systems*, 1987, §7.3.
 
 use quorate::protocol::ProcessId;
 use quorate::two_phase_commit::{
@@ -21,7 +21,7 @@ use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Action, Envelope, Process, System, SystemState, Timers};
 
-/// Two-phase commit, by whatever rules.
+/// Two-phase commit, or one of its mutants.
 pub trait AnyTwoPhaseCommit: Like<TwoPhaseCommit> + 'static {}
 impl<P: Like<TwoPhaseCommit> + 'static> AnyTwoPhaseCommit for P {}
 
@@ -29,7 +29,7 @@ pub(super) type Model<P> = System<P, Clients>;
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
 properties! {
-    /// AC4, its safety half: without failure, time-out or abort by the application, nothing aborts.
+    /// The safety part of AC4: only a failure, a timeout or the application causes an abort.
     pub NO_ABORT_WITHOUT_CAUSE = "no abort without cause (AC4)",
         title "No transaction aborts without a cause (AC4)";
     /// The coordinator does not go back on a decision while it is up.
@@ -89,8 +89,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         ),
         Property::holds(IN_DOUBT, Condition::sometimes(in_doubt)),
     ];
-    // A time-out (the application can be late for any timer), an abort by the application, work lost in a
-    // crash, or a commit asked for before there is work.
+    // An abort can be caused by a timeout (the application may be slower than any timer), an abort
+    // request, work lost in a crash, or a commit request that precedes the work.
     let cause = environment.timers != Timers::Never
         || parameters.aborts
         || (crashes && environment.recovery)
@@ -108,9 +108,9 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // With accurate timers these need more losses, or others.
+    // With accurate timers, the following situations need more or different losses.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // Otherwise the coordinator says no more than it has said when it decided.
+    // Without a loss or a recovery, the coordinator only repeats the decision that it sent.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,
@@ -139,8 +139,8 @@ fn committed_never_prepared<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelSta
     })
 }
 
-/// While the coordinator stays up: what is committed stays so until it is forgotten, and what is
-/// forgotten stays so.
+/// While the coordinator stays up, a committed transaction stays committed until it is forgotten,
+/// and a forgotten transaction stays forgotten.
 fn decision_never_undone<P: AnyTwoPhaseCommit>(before: &Process<P>, after: &Process<P>) -> bool {
     let (Some(State::Coordinator(before)), Some(State::Coordinator(after))) =
         (before.state(), after.state())
@@ -181,7 +181,7 @@ fn status<P: AnyTwoPhaseCommit>(
 
 /// A participant promises to commit a transaction only if it was working on it.
 fn promise_needs_work<P: AnyTwoPhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
-    // A recovery makes no promises, it remembers them.
+    // Recovery only restores earlier promises.
     let (Some(State::Participant(before)), Some(State::Participant(now))) =
         (before.state(), now.state())
     else {
@@ -207,7 +207,7 @@ fn in_doubt<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     })
 }
 
-/// A process that comes up knows an outcome.
+/// Whether a recovering process finds an outcome on its disk.
 fn recovery_finds_decision<P: AnyTwoPhaseCommit>(
     _: &Model<P>,
     _: &ModelState<P>,
@@ -226,7 +226,7 @@ fn recovery_finds_decision<P: AnyTwoPhaseCommit>(
     }
 }
 
-/// A participant in doubt asks a coordinator that does not know the transaction, and is answered abort.
+/// Whether the coordinator answers an inquiry about an unknown transaction with an abort.
 fn presumed_abort<P: AnyTwoPhaseCommit>(
     _: &Model<P>,
     state: &ModelState<P>,
@@ -260,7 +260,7 @@ fn presumed_abort<P: AnyTwoPhaseCommit>(
         && has_answer(next)
 }
 
-/// A participant's outcome is news to it, and from another participant.
+/// Whether a participant first learns an outcome from another participant.
 fn learnt_from_peer<P: AnyTwoPhaseCommit>(
     _: &Model<P>,
     state: &ModelState<P>,

@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: the phase of each transaction with its votes, or the participant's standing.
+//! The Explorer's display of a process: each transaction's phase and votes, or participant state.
 
 use quorate::atomic_commit::name;
 use quorate::two_phase_commit::{Coordinator, Participant, Progress, State, Status, TransactionId};

@@ -1,4 +1,4 @@
-//! The documentation's commands of `cargo models`.
+//! Tests the `cargo models` commands that appear in the documentation.
 
 use std::path::Path;
 

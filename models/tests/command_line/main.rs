@@ -1,4 +1,4 @@
-//! The checker's command line, from outside: output, exit codes, and what it says to bad input.
+//! End-to-end tests of the checker's command line: output, exit codes and error messages.
 
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
@@ -36,7 +36,7 @@ fn json_lines(output: &Output) -> Vec<Value> {
     json_rows(&output.stdout)
 }
 
-/// Asserts wrong usage, and that what is said about it contains each of the parts.
+/// Asserts a usage error whose message contains all of `parts`.
 fn assert_refused(arguments: &[&str], parts: &[&str]) {
     let output = models(arguments);
     let said = String::from_utf8_lossy(&output.stderr);
@@ -69,7 +69,7 @@ fn a_check_reports_one_json_object_with_all_its_fields() {
     for property in properties {
         assert!(property["name"].is_string() && property["kind"].is_string());
         assert_eq!(property["expected"], property["holds"]);
-        // What is expected to fail comes with a run that shows it.
+        // Each expected violation has a counterexample.
         let fails = property["expected"] == false;
         assert_eq!(property["counterexample"]["steps"].is_array(), fails);
     }
@@ -114,7 +114,7 @@ fn a_mutants_report_is_a_run_that_a_person_can_read_and_says_where_to_see_it() {
 
 #[test]
 fn a_model_checked_without_an_instance_reports_what_a_decision_costs_an_object_for_each_run() {
-    // With no memory to search in the checks are not exhausted, and done at once.
+    // The tiny memory limit stops the searches immediately.
     let check = ["check", "three-phase-commit", "--memory", "1"];
     let output = models(&[&check[..], &["--format", "json"]].concat());
     let costs = |line: &Value| line["messages"].is_number();
@@ -389,7 +389,7 @@ fn flags_without_an_instance_change_the_first_one_of_a_model_that_has_none_calle
     let instance = report["instance"].as_str().expect("a name");
     assert!(instance.starts_with("replication "), "{report}");
     assert_eq!(report["parameters"]["terms"], 1);
-    // It has that name besides.
+    // The default instance can also be selected by name.
     let by_name = ["check", "raft", "--instance", "default", "--terms", "1"];
     let output = models(&[&by_name[..], &["--format", "json"]].concat());
     assert_eq!(json_lines(&output)[0]["instance"], report["instance"]);
@@ -474,7 +474,7 @@ fn explore_refuses_an_address_that_is_in_use_or_none_and_asks_for_another() {
     let address = taken.local_addr().expect("it has one").to_string();
     let explore = |address| ["explore", "two-phase-commit", "--address", address];
     assert_refused(&explore(&address), &[&address, "another port"]);
-    // The flag is known without a model, too.
+    // The flag is also accepted without a model.
     let all = ["explore", "--address", &address];
     assert_refused(&all, &[&address, "another port"]);
     assert_refused(&explore("nowhere"), &["nowhere", "host and a port"]);
@@ -494,7 +494,7 @@ fn fingerprints_of_128_bits_count_the_same_states_with_less_doubt() {
     assert_refused(&["check", "--fingerprint", "96"], &["96", "64", "128"]);
 }
 
-/// Too large to be exhausted in a second, or in ten.
+/// An instance that takes more than ten seconds to search exhaustively.
 const ENDLESS: [&str; 16] = [
     "check",
     "two-phase-commit",
@@ -571,7 +571,7 @@ fn a_claim_about_fair_runs_comes_with_its_fairness_and_a_run_that_goes_on_for_ev
     }
 }
 
-/// Judges a history that comes by standard input.
+/// Checks a history that is passed on standard input.
 fn history(events: &str, arguments: &[&str]) -> Output {
     output_with_input(
         command_of(PROGRAM, ["history", "-"]).args(arguments),
@@ -690,7 +690,7 @@ fn a_stale_read_is_as_stale_as_the_least_of_a_family_says() {
             "{arguments}: {judged}"
         );
     }
-    // Nothing explains a read of what nobody has written.
+    // No model allows a read of a value that was never written.
     let unwritten = events.replace("\"value\":1,\"time\":50", "\"value\":3,\"time\":50");
     for family in ["k-atomic", "delta-atomic"] {
         let (exit_code, judged) = judged(&unwritten, &format!("--consistency {family}"));
@@ -773,7 +773,7 @@ fn the_lattice_has_no_arrow_that_a_small_history_refutes() {
         "json",
     ];
     let output = models(&[&["lattice"], &sizes[..]].concat());
-    // Larger histories tell all models apart.
+    // These histories are too small to distinguish all models.
     assert_eq!(code(&output), 3, "{output:?}");
     let relations = json_lines(&output);
     assert!(

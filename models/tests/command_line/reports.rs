@@ -66,7 +66,7 @@ fn bounds_use_the_words_of_each_protocol() {
 #[test]
 fn an_unfinished_search_shows_holds_only_for_a_witness() {
     let command = "check 2pc --instance large --memory 8";
-    // It has come far enough to satisfy a reachability property.
+    // The search has run long enough to satisfy a reachability property.
     let json = report(command);
     let mut properties = json["properties"].as_array().unwrap().iter();
     assert!(properties.any(|p| p["holds"] == true), "{json}");

@@ -7,14 +7,14 @@ use crate::workloads::Workload;
 /// A question about a history.
 #[derive(Clone, Copy)]
 pub(super) enum Question {
-    /// Whether it satisfies this model.
+    /// Whether the history satisfies this model.
     Is(Consistency),
-    /// The strongest models that it satisfies.
+    /// The strongest models that the history satisfies.
     Strongest,
-    /// The smallest Δ for which it is Δ-atomic.
+    /// The smallest Δ for which the history is Δ-atomic.
     LeastDelta,
-    /// The smallest k for which it is k-atomic.
+    /// The smallest k for which the history is k-atomic.
     LeastK,
-    /// Whether it passes this workload's checks.
+    /// Whether the history passes this workload's checks.
     Workload(Workload),
 }

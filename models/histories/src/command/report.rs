@@ -73,7 +73,7 @@ struct JsonLine<'a> {
     /// An initial value in EDN with which the violation disappears.
     #[serde(skip_serializing_if = "Option::is_none")]
     holds_with_initial: Option<String>,
-    /// Whether the violation disappears if operations that meet at the same time overlap.
+    /// Whether the violation disappears if events with equal times are treated as concurrent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     depends_on_ties: bool,
     /// The verdict with `--ignore-nil-reads`, if the violation depends on a read of nil.
@@ -373,7 +373,7 @@ impl<'a> Report<'a> {
         self.end((None, self.history.operations()), answer, hints);
     }
 
-    /// The smallest member of a family of models that holds.
+    /// Reports the smallest parameter, such as Δ or k, for which a model holds.
     pub fn least(&self, family: &'static str, parameter: &str, least: Least<u64>, hints: &Hints) {
         let (holds, least, text) = match least {
             Least::Is(least) => {

@@ -28,7 +28,7 @@ pub(super) struct Limits {
     pub mebibytes: u64,
 }
 
-/// What the working thread sends. All text is escaped when it is printed.
+/// A message from the worker thread. All text is escaped when it is printed.
 pub(super) enum Message {
     Line(String),
     /// Text that is wrapped to the width of the terminal.

@@ -102,9 +102,9 @@ pub(crate) struct Parser<'a> {
     is_over: bool,
 }
 
-/// What a parser has learnt about its file.
+/// The facts that a parser has learnt about its file.
 pub(crate) struct Description {
-    /// Such as "EDN (gzip)".
+    /// The format's name, such as "EDN (gzip)".
     pub format: String,
     /// Whether there has been an event, including those of the nemesis.
     pub has_events: bool,

@@ -13,7 +13,7 @@ pub(crate) enum Problem {
     File(FileError),
 }
 
-/// What a parser consumed, with its length in bytes.
+/// The item that a parser consumed, with its length in bytes.
 pub(super) enum Step {
     /// An event, whose fields the parser has stored.
     Event(usize),

@@ -14,9 +14,9 @@ const TIME_MAX: u64 = 1 << 62;
 /// The position of an event in its file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
-    /// From 1. It saturates, because a smaller record is faster to move.
+    /// The line number, from 1. It saturates at 32 bits, because smaller records move faster.
     pub line: u32,
-    /// In bytes from 1, if the line has an earlier event.
+    /// The byte column, from 1. Present only if the line has an earlier event.
     pub column: Option<NonZeroU32>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Record {
     /// Whether the event has Jepsen's mark `:final? true`.
     pub is_final: bool,
     pub is_json: bool,
-    /// Whether this invokes a read whose key only the completion has.
+    /// Whether this event invokes a read whose key appears only in the completion.
     pub lacks_key: bool,
 }
 
@@ -65,7 +65,7 @@ pub(super) struct Fields<'a> {
     pub value: Datum,
     time: Datum,
     is_final: Datum,
-    /// A bit for each field that the event has had.
+    /// One bit for each field that has been parsed.
     seen: u8,
 }
 
@@ -77,7 +77,7 @@ pub(super) enum Field<'f, 'a> {
 }
 
 impl<'a> Fields<'a> {
-    /// Fails if the event has had this field before.
+    /// Fails if the field is a duplicate.
     #[inline(always)]
     pub fn field(&mut self, name: &str) -> Result<Field<'_, 'a>, String> {
         let (bit, field) = match name {

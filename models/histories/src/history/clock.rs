@@ -1,5 +1,4 @@
-//! The real-time order of events: that of their times if they have any, and otherwise that of the
-//! lines.
+//! Orders events in real time: by timestamp if they have one, and otherwise by line.
 
 use quorate::consistency::{Moment, Session};
 
@@ -27,7 +26,7 @@ impl Stamp {
 #[derive(Default)]
 pub(super) struct Clock {
     events: u64,
-    /// One for each event that has a time.
+    /// One stamp for each event that has a time.
     stamps: Vec<Stamp>,
     latest_of_session: Vec<Time>,
     first_untimed: Option<Place>,
@@ -144,9 +143,8 @@ impl Clock {
     /// The events by time, and the first and last event of each tie that had to be broken.
     ///
     /// Among events with the same time, invocations come first and completions last, so that their
-    /// operations overlap. A completion that its own session's next invocation follows cannot come
-    /// last. If two sessions have such a pair, one of the pairs must be put first, and the names of
-    /// the processes decide.
+    /// operations overlap. However, a completion must precede its own session's next invocation. If
+    /// two sessions have such a pair of events, the process names order the pairs.
     fn sorted(&self, processes: &[Process]) -> (Vec<usize>, Vec<(usize, usize)>) {
         const FIRST: u8 = 0;
         const BETWEEN: u8 = 1;

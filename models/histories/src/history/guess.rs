@@ -66,18 +66,18 @@ impl<'a> Records<'a> {
 
 /// The meaning of values that are pairs.
 pub(super) enum Keys {
-    /// They are `[key value]`, because of `--keyed`.
+    /// Pairs are `[key value]`, because of `--keyed`.
     Given,
-    /// They are ordinary values, because of `--no-keys` or because the events have the field `key`.
+    /// Pairs are ordinary values, because of `--no-keys` or because events have a `key` field.
     Ignored,
-    /// They are `[key value]`, because of the shape of the operations.
+    /// Pairs are `[key value]`, as inferred from the shape of the operations.
     Inferred,
-    /// They are ordinary values, because an operation was invoked without a key.
+    /// Pairs are ordinary values, because an operation was invoked without a key.
     Absent {
         /// Whether every written or added value so far was a pair. `None` before the first one.
         writes_pairs: Option<bool>,
     },
-    /// They are ordinary values, because the read of a set on this line returned no key.
+    /// Pairs are ordinary values, because the read of a set on this line returned no key.
     Contradicted(u32),
 }
 
@@ -229,7 +229,7 @@ impl Keys {
     }
 }
 
-/// The first function that only one type of object has decides. For `add`, a read decides.
+/// Infers the object type from the first function unique to one type, or for `add` from a read.
 pub(super) fn object(
     records: &mut Records<'_>,
     reading: &Reading,

@@ -1,5 +1,4 @@
-//! Initial values: one for each register, and the alternatives that a history's first reads
-//! suggest.
+//! Per-register initial values, and the alternatives that a history's first reads suggest.
 //!
 //! A specification has one initial value for all its registers. To give a register another one, the
 //! two values are exchanged in all operations on that register. That changes no verdict, and a
@@ -19,7 +18,7 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
 
-/// The initial value of each register that has its own, by the register's interned key.
+/// The initial values that override the common one, by the register's interned key.
 pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
 
 /// The number of alternatives that are tried, because each costs another search.

@@ -51,7 +51,7 @@ pub trait FileHistory {
     /// The number of operations, excluding those that failed.
     fn operations(&self) -> usize;
 
-    /// How many sessions there are.
+    /// The number of sessions.
     fn sessions(&self) -> usize;
 
     /// Checks the history against a consistency model. A local model has one judgement for each
@@ -95,7 +95,7 @@ pub trait FileHistory {
     fn least_k(&self, budget: Budget) -> Result<Least<u64>, Inapplicable>;
 }
 
-/// A verdict on an object of a file's history, or on all.
+/// A verdict on one object of a history, or on all objects.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Judgement {
     /// The object; `None` for all.
@@ -174,9 +174,9 @@ pub(crate) struct Assumptions {
     pub format: String,
     pub object: Option<&'static str>,
     pub keys: Option<&'static str>,
-    /// In EDN.
+    /// The assumed initial value, in EDN.
     pub initial: Option<String>,
-    /// Whether the order of the times differs from that of the lines, and replaced it.
+    /// Whether sorting by time changed the order of the events.
     pub reordered: bool,
     /// Further facts that affect the meaning of the verdict.
     pub notes: Vec<String>,

@@ -7,7 +7,7 @@ use quorate::consistency::{
 
 use crate::datum::DatumId;
 
-/// The default is for the objects whose reads Knossos does not interpret in this way.
+/// The default implementation is for objects whose nil reads Knossos treats as ordinary values.
 pub(super) trait NilReads: Specification + Sized {
     const IGNORES_NIL_READS: bool = false;
 

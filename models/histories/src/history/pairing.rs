@@ -192,7 +192,7 @@ struct Builder<'a, S: Notation> {
     data: &'a mut Data,
     failed_cas: FailedCas,
     sessions: Sessions,
-    /// Their moments are the numbers of their events until [`finish`](Self::finish).
+    /// Until [`finish`](Self::finish), the operations use event numbers as their moments.
     operations: Vec<Call<S>>,
     failed: Vec<usize>,
     /// Each drain, with a response for each of its elements. The drain's own operation is the last

@@ -174,7 +174,7 @@ impl<S: Initial> Typed<S> {
         (*key != Datum::Nil).then(|| key.to_string())
     }
 
-    /// Also returns the operations of a violation.
+    /// Returns the judgement and, for a violation, the operations involved.
     fn judgement(
         &self,
         part: &Part<'_, S>,
@@ -269,7 +269,7 @@ impl<S: Initial> Typed<S> {
         }
     }
 
-    /// The operations as `--ignore-nil-reads` has them, or `None` if that changes nothing.
+    /// Applies `--ignore-nil-reads` to the operations. Returns `None` if nothing changes.
     fn without_nil_reads(&self, operations: &[Call<S>]) -> Option<Vec<Call<S>>> {
         if !S::IGNORES_NIL_READS {
             return None;

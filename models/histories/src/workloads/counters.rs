@@ -48,7 +48,7 @@ fn result(call: &Call<Counter>) -> Option<i128> {
     }
 }
 
-/// The values of a counter that has all adds acknowledged before `moment`, and any of the others.
+/// The possible sums of all adds acknowledged before `moment` and any subset of the other adds.
 fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) -> Vec<Range> {
     let mut certain = initial;
     let mut ranges = vec![(0, 0)];

@@ -9,7 +9,7 @@ use super::{Summary, Workload, Workloads, listed};
 use crate::context::Origin;
 use crate::datum::{Data, DatumId};
 
-/// How often one element went in and came out.
+/// How often one element was enqueued and dequeued.
 #[derive(Default)]
 struct Element {
     attempted: usize,

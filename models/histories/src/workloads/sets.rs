@@ -7,7 +7,7 @@ use super::{NO_FINAL_READ, Summary, Workload, Workloads, final_reads, listed, ma
 use crate::context::Origin;
 use crate::datum::{Data, DatumId};
 
-/// What the history says about one element. Reads are numbered in the order of their invocations.
+/// The observations of one element. Reads are numbered in the order of their invocations.
 #[derive(Default)]
 struct Element {
     is_attempted: bool,

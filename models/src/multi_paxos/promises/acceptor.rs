@@ -1,4 +1,4 @@
-//! The promises of an acceptor: its votes, what it reports of them, and its disk.
+//! Step properties of an acceptor's votes, reports and disk writes.
 
 use quorate::multi_paxos::{Ballot, Durable, Log, Message, MultiPaxos, Slot};
 use quorate::protocol::{DiskState, Effect, Input, Protocol};
@@ -59,8 +59,7 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// A slot counts as chosen only if it is marked so, because a restart must not take an
-/// acknowledgement back.
+/// Only slots marked as chosen count as chosen, because acknowledgements must survive a restart.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -123,7 +122,7 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    // A server's own snapshot may be lazy once the ballot has a leader, because no candidate fetches it.
+    // Once the ballot has a leader, no candidate fetches a snapshot, so its write may be lazy.
     let may_be_lazy =
         matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
     let stored = if may_be_lazy { &written } else { &forced };

@@ -1,4 +1,4 @@
-//! The promises of phase 1: what a candidate says of its votes, counts and adopts.
+//! Step properties of phase 1: the votes that a candidate reports, counts and adopts.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::{
     leader, responses,
 };
 
-/// What a candidate knows of one server's promise.
+/// A candidate's knowledge of one server's promise.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Reported {
     received: Slot,
@@ -20,7 +20,7 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The last slot up to which the votes behind the commit index have one ballot.
+/// The last slot of the run of votes that follow the commit index and share one ballot.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
@@ -46,7 +46,7 @@ pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
             shared: run,
             is_complete: true,
         },
-        // A part that leaves a gap says nothing.
+        // A partial promise that leaves a gap is ignored.
         Some(Message::Promise {
             after, votes, last, ..
         }) if *after <= known.max(run) => {

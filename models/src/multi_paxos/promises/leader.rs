@@ -1,4 +1,4 @@
-//! The promises of phase 2: what a leader sends, records and reads.
+//! Step properties of phase 2: a leader's messages, records and reads.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Leader, Message, Slot};
@@ -9,7 +9,7 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// The slot up to which a server's votes of this ballot are known to be durable, and its latest round.
+/// A server's last slot known to be durable in this ballot, and its latest read round.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -79,7 +79,7 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// Whether the messages in flight end between the acknowledged slots and the next one, in order.
+/// Whether the last slots of in-flight messages ascend, between the acknowledged and the next slot.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),

@@ -1,4 +1,4 @@
-//! The promises about who leads: ballots, timers, pre-votes and transfers.
+//! Step properties of leadership: ballots, timers, pre-votes and transfers.
 
 use quorate::multi_paxos::{Ballot, Message, Role};
 use quorate::protocol::{Effect, Input, ProcessId};

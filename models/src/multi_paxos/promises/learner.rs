@@ -1,4 +1,4 @@
-//! The promises of a learner: which slots it commits, and what it applies.
+//! Step properties of a learner: the slots that it commits and the commands that it applies.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{self, Message};

@@ -1,7 +1,7 @@
-//! What each message and each output of Multi-Paxos promises about the step that makes it.
+//! Conditions that a Multi-Paxos step must satisfy to send each message or produce each output.
 //!
-//! These properties restate the paper without [`quorate::multi_paxos::Rules`], so they expose a wrong
-//! step at once, long before two servers disagree.
+//! These properties restate the paper without [`quorate::multi_paxos::Rules`], so they expose a
+//! wrong step at once, long before two servers disagree.
 
 use quorate::multi_paxos::{
     Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, Span, State,
@@ -51,7 +51,7 @@ properties! {
 type Step<'a> = ProtocolStep<'a, Paxos>;
 type Vote<'a> = (Slot, Ballot, &'a Entry<u8>);
 
-/// Adds the promises that apply under these parameters.
+/// Adds the step properties that apply under these parameters.
 pub(super) fn add(checked: &mut Claimed<Model>, parameters: &Parameters) {
     let (servers, published) = (parameters.servers, protocol(parameters, Published));
     promise(checked, BALLOTS, move |it| {
@@ -124,7 +124,7 @@ fn in_ballot<'a>(step: &Step<'a>) -> Option<&'a State<Register>> {
     Some(step.before).filter(|it| it.promised == step.after.promised)
 }
 
-/// The log before the step. That of a start is on the disk.
+/// The log before the step. For a starting server, this is the log on disk.
 fn old_log<'a>(step: &Step<'a>) -> &'a Log<u8> {
     match step.input {
         Input::Start(disk) => &disk.log,
@@ -153,7 +153,7 @@ fn is_quorum(servers: u16, has: impl Fn(ProcessId) -> bool) -> bool {
     2 * (0..servers).filter(|id| has(ProcessId(*id))).count() > usize::from(servers)
 }
 
-/// The votes of a message, for the slots behind `after`.
+/// The votes in a message, numbered from the slot that follows `after`.
 fn indexed(after: Slot, entries: &Entries<u8>) -> impl Iterator<Item = Vote<'_>> {
     let all = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
     (after + 1..)
@@ -166,7 +166,7 @@ fn has_value(log: &Log<u8>, (slot, _, entry): Vote<'_>) -> bool {
     slot <= log.before() || log.votes().any(|own| (own.0, own.2) == (slot, entry))
 }
 
-/// Whether the votes behind `after`, up to `through`, are all of this ballot.
+/// Whether all votes in the slots `after + 1..=through` have this ballot.
 fn has_run(log: &Log<u8>, after: Slot, through: Slot, ballot: Ballot) -> bool {
     (after..through).all(|before| log.ballot(before + 1) == Some(ballot))
 }

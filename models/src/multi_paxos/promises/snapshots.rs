@@ -1,4 +1,4 @@
-//! The promises about snapshots: how they are taken, sent and assembled.
+//! Step properties of taking, sending and assembling snapshots.
 
 use quorate::multi_paxos::Message;
 use quorate::protocol::{Input, ProcessId};
@@ -74,8 +74,8 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// An acceptor sends no snapshot to a candidate that has its votes. A new leader that has compacted
-/// all chosen slots names their votes to its followers.
+/// An acceptor sends no snapshot to a candidate with the same votes. A new leader that has
+/// compacted all chosen slots describes the compacted votes to its followers as spans.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

@@ -30,9 +30,9 @@ pub mod entry {
     pub struct LogBased;
 }
 
-/// Registers on a log, by any rules.
+/// Log-based registers with replaceable rules.
 pub type Registers = LogBased<Key, Value, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyLogBased = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyLogBased {
@@ -66,8 +66,8 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A process that is not waiting for a write any more has applied it, so the write is committed. After a crash that does not follow:
-    /// hence [`BY_COPIES`].
+    /// A process stops waiting for a write only after applying it, so the write is committed. A
+    /// crash breaks this inference, so it is used only for [`BY_COPIES`].
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -82,8 +82,9 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A forwarded write is spent once the receiver has committed it: until then a new leader may replace the entry. A forwarded read is
-    /// never spent: each new leader that receives it begins a read round.
+    /// A forwarded write is obsolete once the receiver has committed it. Until then, a new leader
+    /// may replace the entry. A forwarded read is never obsolete, because each new leader that
+    /// receives it begins a read round.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -135,7 +136,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     }
 }
 
-/// Processes with a server of Raft each.
+/// Processes that each embed a Raft server.
 struct Replicas;
 
 impl HaveTerms<AnyLogBased> for Replicas {

@@ -1,4 +1,4 @@
-//! Bugs of registers on a log, each with the promise that it must break and the instance that shows it.
+//! Mutants of log-based registers, each with its violated guarantee and an instance that shows it.
 
 use quorate::raft::Durable;
 use quorate::replication::log_based::{Rules, Timer};
@@ -6,9 +6,9 @@ use quorate::replication::log_based::{Rules, Timer};
 use super::Registers;
 use crate::mutant::{self, wrong_rule};
 
-/// Wrong registers.
+/// A mutant of the registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 wrong_rule!(

@@ -37,7 +37,8 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 processes, reads of the newest value, one term, links in order; and few clients, for a log has many states.
+    /// 3 processes, reads of the newest value, one term and FIFO links. There are few clients,
+    /// because a log has many states.
     fn default() -> Self {
         Self {
             processes: 3,
@@ -59,7 +60,7 @@ impl Parameters {
         }
     }
 
-    /// The protocol that these parameters, which are valid, describe, by these rules.
+    /// Builds the protocol with the given rules. The parameters must be valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         LogBased::with_rules(self.configuration(), rules).expect("valid parameters")
     }

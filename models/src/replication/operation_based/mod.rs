@@ -25,9 +25,9 @@ pub mod entry {
     pub struct OperationBased;
 }
 
-/// Objects by operation, by any rules.
+/// Operation-based CRDTs with replaceable rules.
 pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyOperationBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyOperationBased<T>
@@ -46,7 +46,6 @@ where
         shown::facts(self, state)
     }
 
-    /// Requests are answered at once.
     fn is_update(message: &Self::Message) -> bool {
         matches!(message, Message::Update(_))
     }
@@ -90,7 +89,8 @@ where
     }
 }
 
-/// Whether it tells a process nothing that another one has its updates up to this number: the process knows that, or its disk.
+/// Whether the process already knows, in memory or on disk, that `other` has its updates up to
+/// `number`.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

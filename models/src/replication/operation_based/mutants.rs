@@ -1,4 +1,4 @@
-//! Bugs of objects by operation, each with the promise that it must break and the instance that shows it.
+//! Operation-based CRDT mutants, each with its violated guarantee and an instance that shows it.
 
 use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};
@@ -6,11 +6,11 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// The protocol whose effects, recovery and timers may be wrong: that of sets. A wrong rule is one of all objects.
+/// Bugs in effects, recovery and timers apply only to sets. Mutated rules apply to all objects.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
-/// Wrong objects by operation.
+/// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(

@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its vector clock, its objects, and the updates that came too early.
+//! The Explorer's display of a process: its vector clock, objects and buffered updates.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::replication::VectorClock;
@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 
 use crate::replication::Key;
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Vec<Fact> {
     let numbers = |clock: &VectorClock| {
         let processes = (0..).map(ProcessId).take(protocol.processes());

@@ -24,9 +24,9 @@ pub mod entry {
     pub struct PrimaryBackup;
 }
 
-/// A primary and its backups, by any rules.
+/// Primary–backup registers with replaceable rules.
 pub type Registers = PrimaryBackup<Key, Value, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyPrimaryBackup = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyPrimaryBackup {

@@ -1,4 +1,4 @@
-//! Bugs of primary–backup replication, each with the promise that it must break and the instance that shows it.
+//! Primary–backup mutants, each with its violated guarantee and an instance that shows it.
 
 use quorate::replication::Ticket;
 use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};
@@ -7,9 +7,9 @@ use super::Registers;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// A wrong primary, or wrong backups.
+/// A mutant of primary–backup replication.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 wrong_rule!(

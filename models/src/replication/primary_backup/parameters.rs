@@ -55,7 +55,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// A primary with a backup, synchronous, reads at the primary, and a process without a copy.
+    /// A primary that serves reads, one synchronous backup, and a process without a copy.
     fn default() -> Self {
         Self {
             processes: 3,
@@ -83,7 +83,7 @@ impl Parameters {
         }
     }
 
-    /// The protocol that these parameters, which are valid, describe, by these rules.
+    /// Builds the protocol with the given rules. The parameters must be valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         PrimaryBackup::with_rules(self.configuration(), rules).expect("valid parameters")
     }

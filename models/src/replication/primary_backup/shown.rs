@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its copies with the number of the last write, and the backups' progress.
+//! The Explorer's display of a process: its copies, last write number, and the backups' progress.
 
 use quorate::protocol::Protocol;
 use quorate::replication::Operation;
@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 
 use crate::replication::{Key, Value};
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     match state {
         State::Primary(primary) => {

@@ -22,9 +22,9 @@ pub mod entry {
     pub struct QuorumRegisters;
 }
 
-/// Quorum registers by any rules.
+/// Quorum registers with replaceable rules.
 pub type Registers = QuorumRegisters<Key, Value, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyQuorumRegisters = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyQuorumRegisters {
@@ -102,7 +102,7 @@ enum PhaseOf {
     Propagation,
 }
 
-/// Whether a coordinator awaits, or will await, an answer of a replica in a phase of an operation that it has begun.
+/// Whether a coordinator awaits, or will await, a replica's response in this phase of an operation.
 fn awaits(
     coordinator: Knowledge<'_, AnyQuorumRegisters>,
     ticket: Ticket,

@@ -1,4 +1,4 @@
-//! Bugs of quorum registers, each with the promise that it must break and the instance that shows it.
+//! Mutants of quorum registers, each with its violated guarantee and an instance that shows it.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replication::Ticket;
@@ -7,9 +7,9 @@ use quorate::replication::quorum::{Durable, Rules, Tag, Timer};
 use super::Registers;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// Wrong quorum registers.
+/// A mutant of the quorum registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
-/// Where its bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 wrong_rule!(

@@ -95,7 +95,7 @@ impl Parameters {
         }
     }
 
-    /// The protocol that these parameters, which are valid, describe, by these rules.
+    /// Builds the protocol with the given rules. The parameters must be valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> super::Registers {
         QuorumRegisters::with_rules(self.configuration(), rules).expect("valid parameters")
     }

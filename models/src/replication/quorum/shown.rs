@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: the versions that it holds, and the operations that it coordinates.
+//! The Explorer's display of a process: its versions, and the operations that it coordinates.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessSet, Protocol};
@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 
 use crate::replication::{Key, Value};
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     let names = |processes: ProcessSet| match processes.is_empty() {
         true => "none".to_owned(),

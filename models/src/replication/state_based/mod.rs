@@ -1,4 +1,4 @@
-//! Objects whose copies are merged.
+//! State-based CRDTs, whose replicas merge their copies.
 
 use std::collections::BTreeMap;
 
@@ -20,14 +20,14 @@ pub(super) mod shown;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// Objects whose copies are merged.
+    /// State-based CRDTs, whose replicas merge their copies.
     #[derive(Clone, Copy, Debug)]
     pub struct StateBased;
 }
 
-/// Merged objects by any rules.
+/// State-based CRDTs with replaceable rules.
 pub type Objects<T> = StateBased<Key, T, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyStateBased<T> = Mutated<Objects<T>>;
 
 impl<O, T> Replicated<O> for AnyStateBased<T>
@@ -46,7 +46,6 @@ where
         shown::facts(self, state)
     }
 
-    /// Requests are answered at once.
     fn is_update(message: &Self::Message) -> bool {
         matches!(message, Message::Copy { .. })
     }
@@ -83,7 +82,7 @@ where
                 let held = receiver.copies.get(key).cloned().unwrap_or_default();
                 let mut merged = held.state.clone();
                 T::merge(&mut merged, &copy.state, &Published);
-                // An equal copy tells that its sender has what the receiver has.
+                // An equal copy still informs the receiver that the sender is up to date.
                 let tells = held.state == copy.state && receiver.is_behind(envelope.from, *key);
                 merged == held.state && !tells
             }
@@ -92,10 +91,10 @@ where
     }
 }
 
-/// What a process will know for good.
+/// The knowledge that a process can never lose.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
-    /// The processes that are not known to have a copy. After a crash all are.
+    /// The processes that may lack a copy. After a crash, this includes every process.
     behind: Option<&'a Behind<Key>>,
 }
 
@@ -118,7 +117,7 @@ impl<'a, T: DataType> Known<'a, T> {
             .is_none_or(|behind| behind.contains(other, &key))
     }
 
-    /// Whether it tells the process nothing that another one has merged this version of its copy: it has a later one, or knows that.
+    /// Whether the process has a later version, or already knows that `other` has merged this one.
     fn is_told(&self, other: ProcessId, key: Key, version: u64) -> bool {
         let current = self.copies.get(&key).map_or(0, |copy| copy.version);
         current > version || current == version && !self.is_behind(other, key)

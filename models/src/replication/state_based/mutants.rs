@@ -1,4 +1,4 @@
-//! Bugs of merged objects, each with the promise that it must break and the instance that shows it.
+//! Mutants of state-based CRDTs, each with its violated guarantee and an instance that shows it.
 
 use quorate::replication::Durable;
 use quorate::replication::Tag;
@@ -8,11 +8,11 @@ use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The protocol whose effects, recovery and timers may be wrong: that of sets. A wrong rule is one of all objects.
+/// Bugs in effects, recovery and timers apply only to sets. Mutated rules apply to all objects.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
-/// Wrong merged objects.
+/// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, AnySets>;
 
 wrong_rule!(

@@ -1,4 +1,4 @@
-//! The parameters of a model of merged objects, and its named instances.
+//! The parameters and named instances of the model of state-based CRDTs.
 
 use std::num::NonZeroU16;
 
@@ -52,7 +52,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// The protocol of these parameters, for this data type, by these rules.
+    /// Builds the protocol for the data type `T` with the given rules.
     pub fn protocol<T: DataType>(&self, rules: &'static dyn Rules) -> Objects<T> {
         StateBased::with_rules(self.processes, rules)
     }

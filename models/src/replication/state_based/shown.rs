@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its copies with their versions, and the replicas that may lack them.
+//! The Explorer's display of a process: its versioned copies, and the replicas that may lack them.
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
@@ -8,7 +8,7 @@ use quorate_checker::shown::{Fact, Value};
 
 use crate::replication::Key;
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Vec<Fact> {
     let copies = state.copies.iter().flat_map(|(key, copy)| {
         let version = format!("version of {key}");

@@ -1,4 +1,4 @@
-//! Registers whose writes a centre orders. If the centre does not respond, a process responds without it.
+//! Registers whose writes a central process orders. If it is silent, processes respond locally.
 
 use std::collections::BTreeMap;
 
@@ -23,9 +23,9 @@ pub mod entry {
     pub struct TConnected;
 }
 
-/// T-connected registers by any rules.
+/// T-connected registers with replaceable rules.
 pub type Registers = TConnected<Key, Value, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyTConnected = Mutated<Registers>;
 
 impl Replicated<object::Registers> for AnyTConnected {
@@ -103,7 +103,7 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether the centre has a later version of a register than the one with these writes, or has an acknowledgement of that one.
+/// Whether the centre has an acknowledgement of this version of a register, or has a later version.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

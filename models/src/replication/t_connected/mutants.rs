@@ -1,4 +1,4 @@
-//! Bugs of t-connected registers, each with the promise that it must break and the instance that shows it.
+//! T-connected register mutants, each with its violated guarantee and an instance that shows it.
 
 use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};
@@ -7,9 +7,9 @@ use super::Registers;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// A wrong centre, or wrong processes around it.
+/// A mutant of the t-connected registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 wrong_rule!(

@@ -36,7 +36,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// The protocol of these parameters, by these rules.
+    /// Builds the protocol with the given rules.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         TConnected::with_rules(self.processes, rules)
     }

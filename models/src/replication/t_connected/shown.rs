@@ -1,4 +1,4 @@
-//! How the Explorer shows a process: its copies, the requests that wait for the centre, and who may lack what.
+//! The Explorer's display of a process: its copies, pending requests, and possibly stale replicas.
 
 use quorate::protocol::Protocol;
 use quorate::replication::t_connected::State;
@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 use crate::replication::state_based::shown::resent;
 use crate::replication::{Key, Value};
 
-/// The facts of a process that is up.
+/// The facts that the Explorer shows for a running process.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     let copies = state.copies.iter().flat_map(|(key, copy)| {
         let version = Fact::new(key.to_string(), words(&copy.version)).meaning(

@@ -1,6 +1,6 @@
-//! Registers that are written once, each by a decree of Paxos: the first value stays.
+//! Write-once registers. One Paxos decree chooses each register's value.
 //!
-//! [`crate::registers`] has a model of its own, with clients that ask a second node, and nodes that do not tell each other decisions.
+//! The model in [`crate::registers`] adds retries at a second node, and unannounced decisions.
 
 use std::collections::BTreeMap;
 
@@ -26,12 +26,12 @@ pub mod entry {
     pub struct WriteOnce;
 }
 
-/// Registers that are written once, by any rules of Paxos.
+/// Write-once registers with replaceable Paxos rules.
 pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
-/// The same, right or wrong.
+/// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// The rules of replicated objects are those of registers.
+// Both models must use the same numbers for the rules that discard obsolete messages.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
@@ -81,7 +81,7 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 
-    /// The round of the ballot: each proposer has one in a round.
+    /// The ballot's round serves as the term. Each proposer has one ballot per round.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {

@@ -1,5 +1,5 @@
-//! Bugs of registers that are written once, each with the promise that it must break and the instance that shows it. Those of Paxos
-//! beneath them are in [`crate::paxos::mutants`].
+//! Mutants of write-once registers, each with its violated guarantee and an instance that shows it.
+//! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos::Rules;
 use quorate::registers::{Durable, Timer};
@@ -8,9 +8,9 @@ use super::Registers;
 use crate::mutant;
 use crate::paxos::mutants::OneIsEnough;
 
-/// Wrong registers.
+/// A mutant of the registers.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
-/// Where the bug is.
+/// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;
 
 /// All mutants.

@@ -25,7 +25,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 nodes, ballots of two rounds, links in order; and few clients, for a decree has many states.
+    /// 3 nodes, two rounds of ballots, FIFO links, and few clients to limit the state space.
     fn default() -> Self {
         Self {
             nodes: 3,
@@ -35,7 +35,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// The protocol that these parameters, which are valid, describe, by these rules.
+    /// Builds the protocol with the given rules. The parameters must be valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         Registers::with_rules(self.nodes.into(), rules).expect("valid parameters")
     }
