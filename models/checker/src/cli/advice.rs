@@ -19,7 +19,7 @@ use crate::reports::report::{Engine, PropertyReport, is_liveness};
 use crate::search::Settings;
 use crate::search::memory_limit::MemoryLimit;
 
-/// The most bounds that are offered for lowering.
+/// The maximum number of bounds that the advice suggests lowering.
 const BOUNDS_MAX: usize = 2;
 
 /// The factor by which a command raises a limit.
@@ -44,7 +44,7 @@ impl Undecided<'_> {
             false => format!(" of {} {}", report.model, report.instance),
         };
         if report.is_complete() {
-            // The reasons of the verdicts cover a model whose bounds are not flags.
+            // If a model's bounds are not flags, the verdicts' reasons already give the advice.
             if !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number()) {
                 return;
             }
@@ -86,7 +86,7 @@ impl Undecided<'_> {
         FlagList::given(self.planned.entry, &self.planned.flags)
     }
 
-    /// A command on the same instance, with these parameters, and then these flags of its own.
+    /// Formats a command for this instance, with the model's `flags` and the command's `own` flags.
     fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
         let (entry, instance) = (self.planned.entry, &self.planned.instance);
         let mut words = vec![verb.to_owned(), entry.name().to_owned()];
@@ -167,7 +167,7 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Only a protocol in Quorate's own environment has that search. An `ActorModel` ignores it.
+    /// Only protocols in Quorate's own environment support merging. An `ActorModel` ignores it.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {
@@ -188,7 +188,7 @@ impl Undecided<'_> {
             && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
-    /// Lowers one number at a time. Those that exceed the default instance's come first.
+    /// Suggests lowering one bound at a time, starting with bounds above the default instance's.
     fn smaller(&self) -> Vec<String> {
         let entry = self.planned.entry;
         let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));
@@ -258,7 +258,7 @@ fn growth(states: usize, seconds: f64, samples: &[Progress]) -> String {
     )
 }
 
-/// A word as a POSIX shell reads it back.
+/// Quotes a word for a POSIX shell.
 fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "+,-./:=_".contains(c);
     match !word.is_empty() && word.chars().all(is_plain) {

@@ -124,7 +124,7 @@ pub fn is_deep(matches: &ArgMatches) -> bool {
     given(matches, DEEP) == Some(&true)
 }
 
-/// Whether each search must have the machine to itself, because its limits or its size assume that.
+/// Whether searches must run one at a time, because their limits or sizes assume a whole machine.
 pub fn searches_alone(matches: &ArgMatches) -> bool {
     let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
     is_deep(matches) || is_given("memory") || is_given("time")
@@ -237,7 +237,7 @@ pub fn limits(matches: &ArgMatches) -> Limits {
     }
 }
 
-/// The threads asked for, or as many as the machine has.
+/// The value of `--threads`, or else the machine's available parallelism.
 pub fn threads(matches: &ArgMatches) -> usize {
     match matches.get_one::<NonZeroU16>("threads") {
         Some(threads) => usize::from(threads.get()),
@@ -258,7 +258,7 @@ pub fn time_max(matches: &ArgMatches) -> Option<Duration> {
     seconds.map(|seconds| Duration::from_secs(seconds.get()))
 }
 
-/// How many bits states are known by.
+/// The fingerprint width.
 pub fn fingerprint_bits(matches: &ArgMatches) -> FingerprintBits {
     match matches.get_one::<String>("fingerprint").map(String::as_str) {
         Some("128") => FingerprintBits::Bits128,
@@ -324,7 +324,7 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
     )))
 }
 
-/// Replaces the parser's misleading tips on an unknown flag. One is `--deep`, which takes hours.
+/// Replaces misleading suggestions for an unknown flag, such as `--deep`, which takes hours.
 pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {

@@ -1,7 +1,7 @@
 //! Runs a search in a child process.
 //!
-//! A search never frees the distinct states of processes that it has met, so thousands of searches
-//! do not fit into one process.
+//! A search never frees the process states that it interns, so thousands of searches do not fit
+//! into one operating-system process.
 
 use std::process::{Command, Stdio};
 use std::sync::atomic::Ordering;

@@ -74,7 +74,7 @@ pub fn run(line: &CommandLine, flags: &ArgMatches, format: Format) -> Result<Out
     Ok(Outcome::AsExpected)
 }
 
-/// All cells, line by line. In a line each fault has two: safety, and then liveness.
+/// All cells, row by row. Each row has two cells per fault: safety, then liveness.
 fn cells(matrix: &Matrix<'_>) -> Vec<(Combination, Coverage)> {
     let mut cells = Vec::new();
     for mut cell in matrix.column(None, false) {

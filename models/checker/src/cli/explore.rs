@@ -78,7 +78,7 @@ fn actor_instance(
         .map(Subject::Instance)
 }
 
-/// `explore` takes the place of `check` in any command, but some flags do not affect the page.
+/// `explore` accepts the flags of `check`. Prints a note about those that do not affect the page.
 fn note_flags_of_check(
     entry: &dyn Entry,
     opened: &Opened,

@@ -1,4 +1,4 @@
-//! Ctrl-C: it stops the searches, which still report, and ends the program within a second.
+//! Handles Ctrl-C. The searches stop and report, and the program exits within a second.
 //!
 //! This module is public for `quorate-actors`, and may change in any release.
 

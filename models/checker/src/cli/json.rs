@@ -79,7 +79,7 @@ pub fn check(presentation: &Presentation, report: &Report, seeds: Option<Seeds>)
     json(&titled(presentation, report, seeds));
 }
 
-/// The report is nested, so that programs do not take it for that of an exhaustive search.
+/// Nests the report, so that programs do not mistake it for that of an exhaustive search.
 pub fn swarm(presentation: &Presentation, report: &Report, seeds: Seeds) {
     json(&BTreeMap::from([(
         "swarm",

@@ -6,7 +6,7 @@ use crate::families::assumptions::for_liveness;
 use crate::families::request::Report;
 use crate::reports::report::Engine;
 
-/// The line for so many instances, of which `decided` have a verdict on liveness.
+/// The line for a run in which `decided` out of `instances` instances have a liveness verdict.
 pub fn counted_line(decided: usize, instances: usize) -> String {
     match (decided, instances) {
         (0, _) => "Liveness was not checked.".to_owned(),
@@ -19,7 +19,7 @@ pub fn counted_line(decided: usize, instances: usize) -> String {
     }
 }
 
-/// The line for reports. If none has a liveness property, it says why.
+/// The line for these reports. If no report has a liveness property, the line says why.
 pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     let reports = Vec::from_iter(reports);
     let any = |is_true: fn(&Report) -> bool| reports.iter().any(|it| is_true(it));

@@ -69,7 +69,7 @@ impl CommandLine {
     pub fn run(&self, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         let arguments: Vec<OsString> = arguments.into_iter().collect();
         let program = PathBuf::from(arguments.first().cloned().unwrap_or_default());
-        // Wrong usage that the parser finds itself ends with exit code 2 here.
+        // Usage errors that clap detects exit here with status 2.
         let matches = syntax::command(self).try_get_matches_from(arguments);
         let matches = matches.unwrap_or_else(|error| arguments::with_better_tip(error).exit());
         let outcome = match matches.subcommand_name() {

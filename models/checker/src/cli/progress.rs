@@ -1,4 +1,4 @@
-//! Progress: a line that changes on a terminal, plain lines now and then elsewhere.
+//! Shows progress as an updating line on a terminal, and as periodic log lines otherwise.
 
 use std::io::IsTerminal;
 use std::sync::{LazyLock, Mutex};

@@ -191,7 +191,7 @@ impl SampleFlags {
     }
 }
 
-/// The command of a user's program, with its way to take a sample.
+/// The `sample` command of a user's program. The field is the sampling function.
 pub(crate) struct SampleCommand<F>(pub F);
 
 impl<F: Fn(&Sampling) -> Result<SampleReport, UsageError> + Sync> AddedCommand

@@ -57,7 +57,7 @@ impl Display for Shard {
 
 impl Shard {
     /// How many of `total` units belong to the first `shards` shards. Earlier shards get the
-    /// remainder, as they do when units are dealt.
+    /// remainder, as in round-robin assignment.
     fn share_of_first(self, shards: u32, total: u64) -> u64 {
         let (shards, count) = (u64::from(shards), u64::from(self.count));
         total / count * shards + (total % count).min(shards)

@@ -24,7 +24,7 @@ pub struct Judged<'a> {
     pub headline: Headline,
     pub kind: &'static str,
     pub shown: Shown,
-    /// If the property holds: an exhausted instance in which it does.
+    /// An exhaustively searched instance in which the property holds, if it holds.
     example: Option<&'a Report>,
 }
 
@@ -70,7 +70,7 @@ impl<'a> Judged<'a> {
         })
     }
 
-    /// The end of its line: the main bounds of the instance that it names.
+    /// The main bounds of the example instance, which end the property's line.
     fn bounds(&self, presentation: &Presentation) -> String {
         let bounds = self.example.zip(presentation.largest_bounds);
         let bounds = bounds.map(|(report, describe)| describe(&[&report.parameters]));

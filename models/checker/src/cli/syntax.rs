@@ -398,7 +398,7 @@ fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Comma
 
 /// A model by its name, with a flag for each of its parameters.
 fn model_command(entry: &dyn Entry) -> Command {
-    // The flags bring a description of their own.
+    // Adding the flags overwrites the description, so set it afterwards.
     with_parameters(entry)
         .about(entry.summary())
         .visible_aliases(entry.presentation().alias)

@@ -15,7 +15,7 @@ const LONG: Duration = Duration::from_secs(1);
 pub struct Violations<'a> {
     entry: &'a dyn Entry,
     what: &'a str,
-    /// Whether the user has asked for this instance alone. Otherwise expected violations are no news.
+    /// Whether the user requested only this instance. If not, expected violations are omitted.
     is_alone: bool,
     /// Each violated property, and whether its announcement is still due.
     known: Mutex<Vec<(&'static str, bool)>>,

@@ -91,7 +91,7 @@ impl Opened {
         Ok(states.collect())
     }
 
-    /// Whether the cycle returns to the same values, and a second turn repeats the first. The
+    /// Whether the cycle returns to the same values, and a second iteration repeats the first. The
     /// model's own equality cannot decide that, because a quotient compares canonical forms.
     fn repeats_exactly(&self, numbers: &RunNumbers, start: usize) -> bool {
         let (end, mut twice) = (numbers.actions.len(), numbers.clone());
@@ -154,7 +154,7 @@ fn record<'a>(fields: impl Iterator<Item = (&'a str, Json)>) -> Map<String, Json
         if name.is_empty() {
             name += "value";
         }
-        // A reader takes a record with the field `tag` for a variant.
+        // ITF readers treat a record with the field `tag` as a variant.
         while record.contains_key(&name) || name == "tag" {
             name.push('_');
         }

@@ -10,7 +10,7 @@ use crate::families::selection::{Selection, parser};
 /// A parameter with a single value.
 #[derive(Debug, Serialize)]
 pub struct Parameter {
-    /// With its dashes.
+    /// The flag, including its leading dashes.
     pub flag: String,
     /// The heading of its group, if the model puts it in one.
     group: Option<&'static str>,

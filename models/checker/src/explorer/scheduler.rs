@@ -100,7 +100,7 @@ impl Scheduler<'_> {
         self.random.choice(numbers.collect_vec())
     }
 
-    /// Work has the weight 1,000, so the others are about their frequencies per 1,000 steps.
+    /// `Work` has weight 1,000, so other weights are roughly frequencies per 1,000 steps.
     fn weight(&self, class: Class, is_busy: bool) -> u32 {
         match class {
             Class::Work => 1000,

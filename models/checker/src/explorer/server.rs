@@ -35,10 +35,10 @@ use crate::search::limits::Limits;
 const WIDTH: u16 = 900;
 /// Beyond this many open models, the server closes those that are not in use.
 const OPEN_MAX: usize = 64;
-/// The most steps that one request may play, and the most states of a window.
+/// The maximum number of steps that one request may play, and of states in a window.
 const STEPS_MAX: usize = 1000;
 
-/// What the server shows at `/`.
+/// The page that the server shows at `/`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Front {
     /// The first model.
@@ -62,9 +62,9 @@ pub struct ServerSettings {
 
 pub struct Server {
     models: &'static [&'static dyn Entry],
-    /// The model of the requests that name none.
+    /// The default model, for requests that do not name one.
     first: Arc<Exhibition>,
-    /// By selection, and by whether they are open for free play.
+    /// The other open models, keyed by selection and by whether they are in free play.
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
     /// Each model's item of `/api/models`, computed on first use.
     listed: Vec<OnceLock<String>>,
@@ -358,7 +358,7 @@ fn diagram(
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
     let from = parsed(query, "from", "a number of steps")?;
-    // Only the diagrams of free play are known to begin in any state.
+    // Only free-play models are required to draw diagrams that start in a non-initial state.
     let diagram = match from.filter(|_| exhibition.free.is_some()) {
         Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
         None => exhibit.diagram(numbers, width, colours)?,

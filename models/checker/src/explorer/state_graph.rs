@@ -15,11 +15,11 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, Panel};
 use crate::search::erased::{ErasedModel, ErasedState};
 
-/// The most states of a whole graph. A larger one is neither readable nor quick to lay out.
+/// The maximum number of states in a complete graph. Larger ones are unreadable and slow to draw.
 const WHOLE_MAX: usize = 120;
-/// The most states in the graph around one state.
+/// The maximum number of states in the graph around one state.
 const NEARBY_MAX: usize = 16;
-/// The steps of the run that the graph around its last state includes.
+/// The number of preceding steps to include in the graph around a run's last state.
 pub const STEPS_BEFORE: usize = 2;
 /// The limit on the edges, for models with many transitions between few states.
 const EDGES_MAX: usize = 400;
@@ -31,7 +31,7 @@ const EDGE_LABEL: (f64, f64) = (170.0, 3.0 * LINE_HEIGHT);
 
 #[derive(Default, Serialize)]
 pub struct StateGraph {
-    /// Whether it has every reachable state and transition.
+    /// Whether the graph has every reachable state and transition.
     is_complete: bool,
     nodes: Vec<Node>,
     edges: Vec<Edge>,

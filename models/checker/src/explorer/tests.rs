@@ -153,7 +153,7 @@ fn what_is_no_address_is_an_error_that_shows_one() {
 
 #[test]
 fn another_machines_address_is_an_error_that_asks_for_one_of_this_machine() {
-    // TEST-NET-1 of RFC 5737: nobody's.
+    // TEST-NET-1 (RFC 5737) is not assigned to any host.
     let error = Site::claim("192.0.2.1:3000").expect_err("it is not ours");
     assert!(matches!(error, ServeError::Other(..)), "{error:?}");
     assert!(error.to_string().contains("of this machine"));
@@ -207,7 +207,7 @@ fn an_actor_model_can_be_explored_too() {
     assert_eq!(wakes.expect("there is a step").states.len(), 2);
 }
 
-/// A walk round a square of four corners, with a way out of the first.
+/// A cycle of four states, with an exit from the first.
 struct Square;
 
 impl Model for Square {
@@ -273,7 +273,7 @@ fn each_claim_says_how_it_stands_at_each_state_of_a_run() {
         [Holds, Elsewhere, Violated, Pending, Met],
     ];
     assert_eq!(standings("0/0/0/0/0"), round);
-    // That the run goes on for ever refutes what has to come some time, and nothing else.
+    // Making the run infinite violates only the property whose goal is still pending.
     let forever = round.map(|[one, two, three, _, five]| [one, two, three, Violated, five]);
     assert_eq!(standings("0/0/0/0/0?cycle=0"), forever);
     assert_eq!(standings("0/1").pop().expect("a state")[3], Met);
@@ -313,7 +313,7 @@ fn fairness_that_a_cycle_keeps_is_told_from_fairness_that_it_breaks() {
             .collect::<Vec<_>>()
     };
     assert_eq!(kept("0/0/0/0/0?cycle=0"), [true]);
-    // It stands still where it could go on.
+    // The run stutters although a fair action is enabled.
     assert_eq!(kept("0/0?cycle=1"), [false]);
     assert_eq!(kept("0/0"), [true; 0]);
 }
@@ -354,7 +354,7 @@ fn an_action_that_panics_is_told_and_the_others_can_be_taken() {
     assert_eq!((next[0].number, next[1].number), (None, Some(0)));
 }
 
-/// Serves a square, and returns where.
+/// Serves the `Square` model, and returns its URL.
 fn serve_square() -> String {
     let site = Site::claim("127.0.0.1:0").expect("a free port");
     let url = site.url();
@@ -366,7 +366,7 @@ fn serve_square() -> String {
     url
 }
 
-/// The status and the contents of an answer.
+/// Sends a request, and returns the status and body of the response.
 fn ask(request: ureq::RequestBuilder<ureq::typestate::WithoutBody>) -> (u16, serde_json::Value) {
     let request = request.config().http_status_as_error(false).build();
     let mut answer = request.call().expect("it answers");

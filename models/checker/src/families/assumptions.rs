@@ -97,7 +97,7 @@ pub(super) fn conflict(
     })
 }
 
-/// What `--liveness` adds to a check.
+/// The flags that `--liveness` adds to a check.
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,

@@ -27,7 +27,7 @@ pub trait AnyModel {
         self.check(named, engine, &settings.options)
     }
 
-    /// Like [`check_with`](Self::check_with), with the facts that a [`CheckReport`] has no field for.
+    /// Like [`check_with`](Self::check_with), but adds the results that [`CheckReport`] lacks.
     #[doc(hidden)]
     fn report(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> Report {
         self.check_with(named, engine, settings).into()
@@ -136,7 +136,7 @@ where
     Box::new(Buildable(build, shows))
 }
 
-/// A model that this builds, and how it is shown.
+/// A function that builds a model, and the model's view.
 struct Buildable<F, S>(F, S);
 
 impl<M, F, S> Runner for Buildable<F, S>

@@ -1,4 +1,4 @@
-//! Models as the command line sees them: named instances, mutants, and how to check and to explore them.
+//! Models as the command line sees them: named instances and mutants to check or explore.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ use crate::search::{Options, Settings};
 pub enum ActorMutant {
     /// The mutant violates its property in its instance, with these flags added.
     Exposed(MutantSummary, String),
-    /// The mutant with this name needs a feature that `ActorModel` lacks, such as "a buffered disk".
+    /// The named mutant needs a feature that `ActorModel` lacks, such as "a buffered disk".
     Needs(&'static str, &'static str),
 }
 
@@ -85,7 +85,7 @@ pub trait Entry: Sync {
         ""
     }
 
-    /// The model of the default instance, with these flags. They are written as on the command line.
+    /// The model of the default instance, with these flags in command-line syntax.
     ///
     /// # Errors
     ///
@@ -133,7 +133,7 @@ pub trait Entry: Sync {
         self.check(instance, flags, engine, &settings.options)
     }
 
-    /// Like [`check_with`](Self::check_with), with the facts that a [`CheckReport`] has no field for.
+    /// Like [`check_with`](Self::check_with), but adds the results that [`CheckReport`] lacks.
     #[doc(hidden)]
     fn report(
         &self,

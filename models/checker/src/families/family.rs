@@ -1,4 +1,4 @@
-//! A family of models with typed parameters, and the [`Entry`] that every family is.
+//! A family of models with typed parameters, and its implementation of [`Entry`].
 
 use clap::{ArgMatches, Args, Command};
 use itertools::Itertools;
@@ -37,7 +37,8 @@ pub trait Family: Sync {
     /// the first instance if none has that name.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
-    /// The tiers and the searches of the instances: see [`read_placements`](crate::instances::read_placements).
+    /// The tier and search of each instance. See
+    /// [`read_placements`](crate::instances::read_placements).
     #[doc(hidden)]
     fn placements() -> Vec<Placement> {
         Vec::new()
@@ -98,8 +99,8 @@ pub trait Family: Sync {
     /// The flags of a swarm: random walks, each with a random subset of the model's features. The
     /// default run takes a short swarm, and `simulate --swarm` a longer one. Empty for no swarm.
     ///
-    /// Every flag needs a value, and a later value replaces an earlier one. Every combination must be
-    /// valid in the default instance. Lines that begin with `#` are comments.
+    /// Every flag needs a value, and a later value replaces an earlier one. Every combination must
+    /// be valid in the default instance. Lines that begin with `#` are comments.
     ///
     /// ```text
     /// always: --servers 5 --terms 8
@@ -178,7 +179,7 @@ pub trait Family: Sync {
     }
 }
 
-/// An instance, and its parameters with some flags in place of its own.
+/// An instance, and its parameters after flags have overridden them.
 struct Chosen<P> {
     instance: Instance<P>,
     parameters: P,
@@ -234,7 +235,7 @@ impl<P: Serialize> Chosen<P> {
     }
 }
 
-/// The search for an instance. A named instance keeps the search by which its states were counted.
+/// Selects the search. A named instance keeps the search that produced its recorded state count.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);
@@ -248,8 +249,8 @@ fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Sear
     }
 }
 
-/// Turns symmetry on for a changed instance that subsumption applies to, unless a flag sets it.
-/// Such a check has no liveness property, so symmetry leaves nothing out.
+/// Enables symmetry for a modified instance that allows subsumption, unless a flag sets symmetry.
+/// Such a check has no liveness property, so symmetry causes no property to be skipped.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut Chosen<F::Parameters>,

@@ -272,7 +272,7 @@ pub fn with_flags<P: Args>(mut parameters: P, flags: &ArgMatches) -> Result<P, U
     }
 }
 
-/// An instance's name, with the parameters that are not its own.
+/// An instance's name, followed by its overridden parameters.
 fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> String {
     let own = json(&instance.parameters);
     let all = json(parameters);

@@ -86,15 +86,15 @@ pub struct Report {
     pub settled: Vec<Settled>,
     /// The liveness properties that hold with the timers' durations.
     pub worst_cases: Vec<WorstCase>,
-    /// What each restriction of an actor model has removed, and which timers never fired.
+    /// Notes on the effect of each restriction of an actor model, and on timers that never fired.
     pub restrictions: Vec<String>,
-    /// What an actor model assumes about the delay of messages.
+    /// An actor model's assumption about message delays.
     pub timing: Option<&'static str>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
     /// How far a search by rounds has got, or why it was not used.
     pub rounds: Option<String>,
-    /// If the search stopped because its depth kept growing: a run, and the parts that grow.
+    /// A run and its growing parts, if the search stopped because its depth kept growing.
     pub growth: Vec<String>,
     /// The length of the counterexample to the target.
     steps: Option<usize>,
@@ -145,7 +145,7 @@ impl Report {
         (self.stop, self.check.stopped) = (Some(stop), Some(stop.to_string()));
     }
 
-    /// Names the limit on states as the reason for stopping, which a search reports as memory.
+    /// Corrects the stop reason at the state limit, which a search reports as the memory limit.
     pub(crate) fn note_states_max(&mut self, settings: &Settings<'_>) {
         let is_exceeded = self.states.unique > settings.states_max
             || (settings.exceeds_states_max).is_some_and(|flag| flag.load(Ordering::Relaxed));

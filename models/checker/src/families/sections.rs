@@ -6,7 +6,7 @@ use crate::reports::listed::InstanceSummary;
 
 /// A model's instances, by importance. Each is in one section.
 pub struct Sections {
-    /// In the order of the model's presentation.
+    /// The headline instances, in the order of the model's presentation.
     pub headline: Vec<InstanceSummary>,
     /// The other instances that are written in the model's source.
     pub other: Vec<InstanceSummary>,

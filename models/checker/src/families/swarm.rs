@@ -129,7 +129,7 @@ fn is_failure(report: &CheckReport) -> bool {
     report.outcome() == Outcome::NotAsExpected
 }
 
-/// The sum of two reports without violations. A property is decided if either walk decided it.
+/// Sums two reports without violations. A property is decided if either walk decided it.
 fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum.states.unique += report.states.unique;
     sum.states.generated += report.states.generated;

@@ -15,7 +15,7 @@ pub const SAME_STEPS: &str =
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 
-/// The verdict on a user's model whose run cannot be replayed.
+/// The name of the verdict that reports a nondeterministic model, whose runs cannot be replayed.
 pub const DETERMINISTIC: &str = "each step has one result";
 
 /// A predicate over states.
@@ -153,12 +153,12 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a witness of the condition shows that the property holds, and not that it does not.
+    /// Whether a witness is an example rather than a counterexample.
     pub(crate) fn witness_is_example(&self) -> bool {
         matches!(self, Condition::Sometimes(_) | Condition::SomeStep(_))
     }
 
-    /// Whether a state shows that the property holds, or that it does not.
+    /// Whether a state is an example or a counterexample of the condition.
     pub(crate) fn is_shown_by(&self, model: &M, state: &M::State) -> bool {
         match self {
             Condition::Always(holds) => !holds(model, state),
@@ -167,7 +167,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a step shows that the property holds, or that it does not.
+    /// Whether a step is an example or a counterexample of the condition.
     pub(crate) fn is_shown_by_step(
         &self,
         model: &M,
@@ -182,7 +182,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// How many cases it has: one, unless it is about several.
+    /// The number of cases, which is 1 except for *leads to*.
     pub(crate) fn cases(&self) -> usize {
         match *self {
             Condition::LeadsTo { cases, .. } => cases,
@@ -190,7 +190,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a state is the goal of a claim about fair runs, in a case.
+    /// Whether a state meets the liveness goal for `case`.
     pub(crate) fn is_goal(&self, model: &M, state: &M::State, case: usize) -> bool {
         match self {
             Condition::Eventually(goal)
@@ -204,7 +204,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a state asks for the goal of a *leads to*, in a case.
+    /// Whether a state meets the trigger of a *leads to* for `case`.
     pub(crate) fn is_trigger(&self, model: &M, state: &M::State, case: usize) -> bool {
         match self {
             Condition::LeadsTo { trigger, .. } => trigger(model, state, case),
@@ -349,7 +349,7 @@ impl<M: Model> Fairness<M> {
     }
 }
 
-/// The class of an action: the number of its assumption, and its number within it.
+/// The fairness class of an action: an assumption's index, and a class number within it.
 pub(crate) fn class_of<M: Model>(
     fairness: &[Fairness<M>],
     model: &M,

@@ -74,7 +74,7 @@ pub(crate) fn stuttering_witness<M: Model<Action: Clone>>(
     })
 }
 
-/// The steps of a run: from where, by what, to where.
+/// The steps of a run, as `(state, action, next state)`.
 pub(crate) fn steps<M: Model>(
     run: &Run<M>,
 ) -> impl Iterator<Item = (&M::State, &M::Action, &M::State)> {
@@ -95,7 +95,7 @@ where
             .any(|action| model.next_state(from, action).as_ref() == Some(to))
 }
 
-/// The classes that are enabled in a state, and those of a step from it to another, if given.
+/// The fairness classes that are enabled in a state. If a target is given, only steps to it count.
 fn classes<M: Model>(
     model: &M,
     fairness: &[Fairness<M>],
@@ -147,7 +147,7 @@ where
         match condition {
             Condition::Eventually(_) => !states.iter().any(&is_goal),
             Condition::LeadsTo { .. } => {
-                // After the last goal, and on the cycle there is none.
+                // A violation needs a trigger after the last goal state, and no goal on the cycle.
                 let after = states.iter().rposition(&is_goal).map_or(0, |at| at + 1);
                 after <= begins && states[after..].iter().any(is_trigger)
             }
@@ -165,7 +165,7 @@ where
     }
 }
 
-/// Whether a run that goes round these states for ever keeps every assumption. The first is the last.
+/// Checks that repeating `cycle` forever is fair. Its first and last states must be equal.
 fn is_fair<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Result<(), String>
 where
     M: Model,
@@ -184,20 +184,20 @@ where
     Ok(())
 }
 
-/// The treatment of a fairness assumption's actions by a run that goes on for ever.
+/// How an infinite run treats the actions of one fairness assumption.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Treated {
-    /// None of them is enabled in the cycle.
+    /// None of the actions is enabled in the cycle.
     Disabled,
     /// Each class that is enabled is taken.
     Taken,
-    /// A class is not taken, and disabled now and then: weak fairness allows that.
+    /// A class is never taken but is sometimes disabled, which weak fairness allows.
     Interrupted,
     /// A class is not taken, though the assumption demands it.
     PutOffForEver,
 }
 
-/// The treatment of each assumption by a run that goes round these states for ever. The first state is the last.
+/// How repeating `cycle` forever treats each assumption. Its first and last states must be equal.
 pub(crate) fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
 where
     M: Model,

@@ -73,7 +73,7 @@ impl RunNumbers {
         address.split_once("#/steps/")?.1.parse().ok()
     }
 
-    /// The run of these numbers.
+    /// Decodes the run by replaying it on the model.
     pub(crate) fn follow<M>(&self, model: &M) -> Result<Run<M>, NoSuchRun>
     where
         M: Model<State: Clone + PartialEq, Action: Clone>,
@@ -170,19 +170,19 @@ pub enum NoSuchRun {
     Cycle(usize),
 }
 
-/// Where an action leads.
+/// The effect of an action.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Leads {
-    /// To another state. This is its number among the actions that do.
+    /// The action changes the state. The field is its index among such actions.
     On(usize),
-    /// Nowhere: it changes nothing.
+    /// The action leaves the state unchanged.
     Nowhere,
-    /// To a panic of the model's own code, with this message.
+    /// The model panics with this message.
     ToPanic(String),
 }
 
-/// The number of a stuttering step is this plus the position of its action. The numbers of the other
-/// steps do not count it.
+/// A stuttering step is encoded as this offset plus the position of its action. The numbering of
+/// the other steps skips stuttering steps.
 const STUTTERING: usize = 1_000_000;
 
 /// The actions of a state that an address can name, with their numbers.

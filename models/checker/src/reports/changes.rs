@@ -56,7 +56,7 @@ fn within(path: &str, old: &Tree, new: &Tree) -> Option<Vec<String>> {
     }
 }
 
-/// Ignores the order, in which equal hash sets may differ.
+/// Ignores order, because equal hash sets may print in different orders.
 fn in_set_or_map(path: &str, old: &[Part], new: &[Part]) -> Vec<String> {
     let key = |part: &Part| part.label.clone().unwrap_or_else(|| part.value.to_string());
     let find = |parts, wanted: &str| <[Part]>::iter(parts).find(|part| key(part) == wanted);

@@ -78,7 +78,7 @@ fn never<M: Model>(condition: &Condition<M>) -> &'static str {
     }
 }
 
-/// The property at each state of the run so far.
+/// The status of one property at each state of the run.
 fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here> {
     let states: Vec<&M::State> = run.states().collect();
     let of_states = |of_state: &dyn Fn(usize, &M::State) -> Here| {
@@ -131,7 +131,7 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             of_states(&|at, _| {
                 let so_far = &states[..=at];
-                // Since the last goal, if it was asked for again.
+                // A case is waiting if its trigger has occurred since its goal last held.
                 let waits = |case: usize| {
                     let goals = so_far.iter().rposition(|state| goal(model, state, case));
                     let next = goals.map_or(0, |goal| goal + 1);
@@ -185,7 +185,7 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
     }
 }
 
-/// The place of a state, after so many steps.
+/// Describes the position in a run after `steps` steps.
 fn after(steps: usize) -> String {
     match steps {
         0 => "at the start".to_owned(),

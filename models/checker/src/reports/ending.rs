@@ -1,8 +1,8 @@
 //! How a search ended, and its reduction.
 //!
-//! The released [`CheckReport`](super::report::CheckReport) cannot gain a field, so it has these
-//! facts only as text. Each `of_released` serves the programs that hold such a report. Quorate's
-//! own checks pass the types.
+//! The released [`CheckReport`](super::report::CheckReport) cannot gain a field, so it stores these
+//! facts only as text. The `of_released` functions parse that text for programs that have only such
+//! a report. Quorate's own checks pass the typed values.
 
 use std::fmt::{self, Display};
 
@@ -12,13 +12,13 @@ use crate::properties::End;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Stop {
     Search(End),
-    /// It reached `--stop-at-states`.
+    /// The search reached `--stop-at-states`.
     States,
     /// Every property had a witness, and the user asked to stop there.
     Decided,
-    /// It reached the user's bound on the number of steps.
+    /// The search reached the user's bound on the number of steps.
     Depth(usize),
-    /// Its depth kept growing while its frontier did not.
+    /// The depth kept growing while the frontier did not.
     Growth,
 }
 

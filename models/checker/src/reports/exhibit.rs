@@ -128,7 +128,7 @@ pub(crate) struct Picture {
     pub interventions: Vec<Option<Intervention>>,
 }
 
-/// The rest, which needs the model's types.
+/// The operations of an exhibit that need the model's concrete types.
 pub(crate) trait Typed: Send + Sync {
     fn panels(&self, state: &ErasedState) -> Vec<Panel>;
     fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction;
@@ -142,7 +142,7 @@ pub(crate) trait Typed: Send + Sync {
     fn search(&self, watched: Watched<'_>) -> Found;
 }
 
-/// The settings of a search, and the receivers of what [`Found`] cannot express.
+/// The settings of a search, and callbacks for the results that [`Found`] cannot hold.
 #[derive(Clone, Copy)]
 pub(crate) struct Watched<'a> {
     pub settings: &'a Settings<'a>,
@@ -152,7 +152,7 @@ pub(crate) struct Watched<'a> {
     pub worst_case: &'a dyn Fn(&'static str, Duration),
 }
 
-/// A model with its types, and how it is shown.
+/// A concrete model with its view.
 struct TypedModel<M: Model, S> {
     model: Arc<M>,
     properties: Vec<Property<M>>,
@@ -388,7 +388,7 @@ impl Exhibit {
         Ok(RunNumbers::of(&self.claimed.model, &run))
     }
 
-    /// The run from this initial state whose actions have these words.
+    /// Replays a run, given the index of its initial state and the text of each action.
     pub(crate) fn replay(
         &self,
         initial: usize,
@@ -460,7 +460,7 @@ impl Exhibit {
     ) -> Result<Option<String>, NoSuchRun> {
         let mut run = numbers.follow(&self.claimed.model)?;
         if kept(&self.claimed, &run).iter().any(|kept| !kept.kept) {
-            // It cannot go on like this for ever.
+            // The cycle is unfair, so draw a finite run.
             run.cycle = None;
         }
         Ok(self.typed.diagram(&run, width, colours))

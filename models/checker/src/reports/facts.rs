@@ -54,7 +54,7 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // The run of an unexpected violation is printed with its final state, which says the same.
+    // An unexpected violation is already printed with its final state, so do not repeat it.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

@@ -8,7 +8,7 @@ use super::run::{RunReport, listed};
 /// The most distinct steps that are listed.
 const ACTIONS_MAX: usize = 30;
 
-/// A part grows if it has a new value after at least one in so many steps.
+/// A part counts as growing if it averages at least one new value per this many steps.
 const STEPS_PER_VALUE: usize = 8;
 
 /// The diagnosis of a search that has reached this depth, line by line.
@@ -24,7 +24,7 @@ pub(crate) fn diagnosis(depth: usize, run: Option<&RunReport>) -> Vec<String> {
     lines
 }
 
-/// Each action once, at its first step.
+/// Lists each distinct action with the step at which it first occurs.
 fn actions(run: &RunReport) -> Vec<String> {
     let all = || run.steps.iter().map(|step| &step.action);
     let counts = all().counts();

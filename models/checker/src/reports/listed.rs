@@ -43,7 +43,7 @@ pub struct UsageError(pub String);
 /// An error lists no more known names than this.
 const LISTED_MAX: usize = 8;
 
-/// Names that are at least so much alike (by Jaro and Winkler) may have been meant for each other.
+/// The minimum Jaro-Winkler similarity for suggesting a name.
 const LIKENESS_MIN: f64 = 0.8;
 
 impl UsageError {

@@ -18,7 +18,7 @@ use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strengt
 
 const TO_BOUND: &str = "This run uses up a bound of the model before it reaches the goal:";
 
-/// Whether a [`PropertyReport::kind`] is one of fair runs.
+/// Whether a [`PropertyReport::kind`] denotes a liveness property.
 pub(crate) fn is_liveness(kind: &str) -> bool {
     [
         "eventually",
@@ -181,8 +181,8 @@ impl PropertyReport {
         Subsumption::NAMES.contains(&self.name)
     }
 
-    /// Whether it proves nothing because it is vacuous. A reduction that has nothing to remove is
-    /// vacuous too, but then the other verdicts do not depend on it.
+    /// Whether the verdict proves nothing because it is vacuous. A vacuous reduction is exempt,
+    /// because it removed nothing and so no other verdict depends on it.
     pub(crate) fn is_worthless(&self) -> bool {
         self.vacuous && self.kind != "reduction"
     }
@@ -329,7 +329,7 @@ impl CheckReport {
         self.properties.iter().any(|it| is_liveness(it.kind))
     }
 
-    /// Whether it has liveness properties, and none of them is undecided.
+    /// Whether the report has liveness properties, and all of them are decided.
     pub(crate) fn decides_liveness(&self) -> bool {
         let is_open = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_none();
         self.has_liveness() && !self.properties.iter().any(is_open)
@@ -354,7 +354,7 @@ impl CheckReport {
     /// The command-line arguments that select this model, this instance and its overridden
     /// parameters.
     pub fn arguments(&self) -> Vec<String> {
-        // The name of an instance with other parameters ends with these.
+        // Overridden parameters follow the instance's name.
         let mut words = self.instance.split(' ');
         let instance = words.next().unwrap_or_default();
         let changed = words.filter_map(|word| Some(word.split_once('=')?.0));
@@ -524,22 +524,22 @@ mod tests {
         let exit_code = |report: CheckReport| report.outcome().exit_code();
         assert_eq!(exit_code(report(true, true, Some(true))), 0);
         assert_eq!(exit_code(report(true, true, Some(false))), 1);
-        // A theorem of impossibility that suddenly holds.
+        // A property that is expected to be violated holds.
         assert_eq!(exit_code(report(true, false, Some(true))), 1);
-        // A counterexample counts, however far the search has come.
+        // A counterexample counts even if the search is incomplete.
         assert_eq!(exit_code(report(false, true, Some(false))), 1);
         // A bound of the model was met, or the search was stopped.
         assert_eq!(exit_code(report(true, true, None)), 3);
         assert_eq!(exit_code(report(false, true, None)), 3);
-        // What asks for nothing proves nothing.
+        // A vacuous property fails the check.
         let mut vacuous = report(true, true, Some(true));
         vacuous.properties[0].vacuous = true;
         assert_eq!(exit_code(vacuous), 1);
-        // The model's code panicked, whatever it did before.
+        // A panic fails the check regardless of earlier verdicts.
         let mut panicked = report(false, true, Some(true));
         panicked.panic = Some(panic_report());
         assert_eq!(exit_code(panicked), 1);
-        // All that was asked for was found, but not every state was visited.
+        // Every verdict is the expected one, but not every state was visited.
         assert_eq!(exit_code(report(false, true, Some(true))), 3);
     }
 

@@ -71,7 +71,7 @@ impl RunReport {
         lines
     }
 
-    /// The state after so many steps.
+    /// The state after `steps` steps.
     pub(crate) fn state(&self, steps: usize) -> &[String] {
         let last = steps.checked_sub(1);
         last.map_or(&self.initial, |last| &self.steps[last].state)
@@ -109,7 +109,7 @@ impl RunReport {
         lines
     }
 
-    /// The end of an infinite run, whose cycle begins after so many steps.
+    /// Describes the end of an infinite run whose cycle starts after `begins` steps.
     fn end(&self, begins: usize) -> String {
         let start = match begins {
             _ if begins >= self.steps.len() => {
@@ -125,7 +125,7 @@ impl RunReport {
     }
 }
 
-/// A heading, and below it these parts of a state.
+/// Formats a heading followed by the given parts of a state.
 pub fn listed<'a>(heading: &str, parts: impl IntoIterator<Item = &'a [String]>) -> Vec<String> {
     let lines = parts.into_iter().flatten();
     let lines = lines.map(|line| format!("     {line}"));

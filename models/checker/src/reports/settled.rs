@@ -1,4 +1,4 @@
-//! What a search from every tuple has found out about a liveness property that holds.
+//! The details of a liveness property that holds from every tuple (a state without its messages).
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -9,11 +9,11 @@ use serde::Serialize;
 pub struct Settled {
     /// The name of the property.
     pub property: &'static str,
-    /// The most timeouts while the goal is due, apart from those that can repeat.
+    /// The maximum number of timeouts while the goal is pending, excluding those that can repeat.
     pub timeouts: u16,
-    /// The most campaigns among such timeouts.
+    /// The maximum number of those timeouts that start a campaign.
     pub campaigns: u16,
-    /// The most processes that stay down.
+    /// The maximum number of processes that stay down.
     pub down_max: usize,
     /// The number of quiescent states after stabilisation that the search has kept.
     pub states: usize,

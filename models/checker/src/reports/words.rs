@@ -66,7 +66,7 @@ impl Brackets {
     }
 }
 
-/// The longest text that stands for a value with parts, in characters.
+/// The maximum length, in characters, of a compound value that is condensed to a leaf.
 const SHORT: usize = 40;
 
 /// A value in words: its debug output without Rust's syntax.
@@ -173,7 +173,7 @@ impl Tree {
         let Some(brackets) = body.chars().next().and_then(Brackets::opened_by) else {
             return leaf();
         };
-        // A space stands between a struct's name and its fields, and nowhere else.
+        // `Debug` puts a space before the bracket only after a struct's name.
         let has_space = body.len() < behind_name.len();
         let is_struct = name.starts_with(char::is_uppercase) && brackets == Brackets::Curly;
         let Some(parts) = inside(body, brackets).filter(|_| has_space == is_struct) else {
@@ -216,7 +216,7 @@ impl Part {
     }
 }
 
-/// Text that is written for people, without Rust's syntax where it has values in it: `Some(1 tagged 2)` becomes `1 tagged 2`.
+/// Strips Rust syntax from values embedded in prose: `Some(1 tagged 2)` becomes `1 tagged 2`.
 fn plain(text: &str) -> String {
     let mut plain = String::new();
     let mut rest = text;
@@ -228,7 +228,7 @@ fn plain(text: &str) -> String {
     (plain + rest).replace("None", "none")
 }
 
-/// Where the first struct, or optional value, of a text begins and ends.
+/// The byte range of the first struct or `Option` in the text.
 fn embedded(text: &str) -> Option<(usize, usize)> {
     let mut before = ' ';
     text.char_indices().find_map(|(begin, character)| {
@@ -258,13 +258,13 @@ fn quoted(text: &str) -> Option<&str> {
     (!ends_early && !is_escaped).then_some(inside)
 }
 
-/// The text inside the brackets with which a text begins, if it ends with the closing one.
+/// The text between the leading bracket and its match, if that match ends the text.
 fn inside(text: &str, brackets: Brackets) -> Option<&str> {
     let end = closes(text, brackets)?;
     (end + 1 == text.len()).then(|| &text[1..end])
 }
 
-/// Where the brackets close with which a text begins.
+/// The position of the bracket that matches the text's leading bracket.
 fn closes(text: &str, brackets: Brackets) -> Option<usize> {
     let mut outside = Outside::default();
     text.char_indices().find_map(|(at, character)| {
@@ -290,12 +290,12 @@ fn split(text: &str, separator: char) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The place of a reader in a text: how deep in brackets, and whether in quotation marks.
+/// The scanner's state: the bracket depth, and whether it is inside quotation marks.
 #[derive(Default)]
 struct Outside {
     depth: usize,
     is_quoted: bool,
-    /// How many characters belong to the one before them: an escaped one, or one between apostrophes.
+    /// The number of characters left to skip in an escape sequence or a character literal.
     skipped: usize,
 }
 
@@ -304,7 +304,7 @@ impl Outside {
         self.depth == 0 && !self.is_quoted && self.skipped == 0
     }
 
-    /// Passes a character, the first of `rest`.
+    /// Consumes `character`, which is the first character of `rest`.
     fn pass(&mut self, rest: &str, character: char) {
         if self.skipped > 0 {
             self.skipped -= 1;

@@ -12,7 +12,7 @@ use crate::properties::{Condition, Property};
 /// needs its own function.
 pub const PROPERTIES_MAX: usize = 32;
 
-/// The property that a search to the end carries beside the claims.
+/// The name of the extra property that keeps Stateright from stopping early.
 const TO_THE_END: &str = "every state is visited";
 
 /// A model that exposes Quorate's state properties to Stateright. Step properties are omitted,
@@ -20,7 +20,7 @@ const TO_THE_END: &str = "every state is visited";
 /// violation of *eventually* only where a run ends.
 pub struct AsStateright<M: Model> {
     model: M,
-    /// The claims about states.
+    /// The state properties.
     claims: Vec<Property<M>>,
     purpose: Purpose,
     /// Once this is true, no state has an action, so that a search ends.
@@ -32,9 +32,9 @@ pub struct AsStateright<M: Model> {
 /// The part of Stateright that the model is given to.
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Purpose {
-    /// A search visits every state. It would stop once every property has a discovery, so that one is added which has none.
+    /// A checker, which stops once every property has a discovery. An extra property prevents that.
     Search,
-    /// The Explorer lists the actions of a state: those that change nothing are left out.
+    /// The Explorer. Actions that do not change the state are omitted.
     Explore,
 }
 
@@ -83,7 +83,7 @@ impl<M: Model> AsStateright<M> {
         }
     }
 
-    /// Whether the claim of this number is true in a state.
+    /// Evaluates the property with index `NUMBER` in a state.
     fn holds<const NUMBER: usize>(&self, state: &M::State) -> bool {
         match &self.claims[NUMBER].condition {
             Condition::Always(is_true) | Condition::Sometimes(is_true) => {
@@ -93,7 +93,7 @@ impl<M: Model> AsStateright<M> {
         }
     }
 
-    /// [`holds`](Self::holds) of each number: Stateright takes functions only, and no closures.
+    /// One instance of [`holds`](Self::holds) per index, because Stateright takes no closures.
     const HOLDS: [fn(&Self, &M::State) -> bool; PROPERTIES_MAX] = holds![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
     ];

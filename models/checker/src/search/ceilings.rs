@@ -24,7 +24,7 @@ impl fmt::Display for Ceiling {
     }
 }
 
-/// The limits of a process. Other systems than Linux have none.
+/// The memory limits of a process. They are detected only on Linux.
 #[derive(Debug, Default, PartialEq)]
 pub struct Ceilings {
     resident: Option<Ceiling>,
@@ -76,8 +76,8 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// Whether a search that has grown by so many bytes must stop. The allocator maps far more than
-    /// it uses, so the address space needs a reserve in proportion to the search instead.
+    /// Whether a search that has grown by `grown` bytes must stop. The allocator maps far more than
+    /// it uses, so the reserve of address space is proportional to the size of the search.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())
             || (self.address_space).is_some_and(|it| mapped.saturating_add(grown) > it.bytes)

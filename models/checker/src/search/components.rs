@@ -1,30 +1,29 @@
 //! Strongly connected components, and which of them are fair.
 //!
-//! Every state has an implicit step to itself (stuttering), so a state alone is a component too. A
-//! component is *fair* if a run can stay in it for ever, visit all of it again and again, and keep every
-//! fairness assumption: of each weak class, some action is taken inside it or the class is disabled
-//! somewhere in it; of each strong class, some action is taken inside it or the class is disabled
-//! everywhere in it.
+//! Every state has an implicit stuttering step, so a single state is also a component. A component
+//! is *fair* if a run that visits all of it infinitely often meets every fairness assumption. Each
+//! class of actions must either be taken inside the component, or be disabled in some member (weak
+//! fairness) or in every member (strong fairness).
 
 use super::graph::{Class, Graph, OUTSIDE, Step, UNFAIR};
 use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 use crate::properties::Strength;
 
-/// Fair components, all together.
+/// The union of all fair components.
 pub struct FairStates {
     /// The states of all maximal fair components.
     pub all: BitSet,
-    /// Those in which a run may stutter: no fair class is enabled.
+    /// The states in which a run may stutter forever, because no fair class is enabled.
     pub dead_ends: BitSet,
-    /// Whether there are none.
+    /// Whether there is no fair component.
     pub is_empty: bool,
-    /// How many bytes the search took at most.
+    /// The peak memory use of the search.
     pub bytes_peak: usize,
 }
 
-/// Finds the fair components among the states `inside`, of those that have a state in `must`, if
-/// given.
+/// Finds the fair components within `inside`. If `must` is given, only the components that
+/// intersect it count.
 pub fn fair_states(
     graph: &Graph,
     strengths: &[Strength],
@@ -39,7 +38,7 @@ pub fn fair_states(
     };
     let mut judge = Judge::new(graph, strengths);
     let mut search = Search::new(graph);
-    // Parts of components that may be fair without the states that a strong class forbids.
+    // The remainders of components after removing the states that violate strong fairness.
     let mut parts: Vec<Vec<Number>> = Vec::new();
     let mut settle = |component: &Component<'_>, parts: &mut Vec<Vec<Number>>| {
         if must.is_some_and(|must| !component.members().any(|state| must.contains(state))) {
@@ -102,7 +101,7 @@ pub fn component_of(graph: &Graph, inside: &BitSet, state: Number) -> BitSet {
 struct Component<'a> {
     search: &'a Search<'a>,
     inside: &'a BitSet,
-    /// Where on the stack it begins.
+    /// The stack position of the first member.
     from: usize,
     number: u32,
 }
@@ -126,11 +125,11 @@ const IS_NOT_ROOT: u32 = 1 << 31;
 /// Information Processing Letters 116, 2016), without recursion.
 struct Search<'a> {
     graph: &'a Graph,
-    /// For each state: 0, or while its component is being found the smallest index that it reaches, or
-    /// the number of its component, counted downwards.
+    /// For each state, 0 if it is unvisited, or the smallest index that it reaches if its component
+    /// is unfinished. Otherwise the entry is the component's number, which counts downwards.
     indices: Segmented<u32>,
-    /// The way to where the search is: a state, whether it is known not to be the root of its
-    /// component, and its next step.
+    /// The depth-first path. Each entry holds a state with its `IS_NOT_ROOT` flag, and the index of
+    /// the state's next step.
     way: Segmented<[u32; 2]>,
     /// States whose component is being found.
     stack: Segmented<Number>,
@@ -146,7 +145,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Makes a state one that was not searched.
+    /// Marks a state as unvisited.
     fn forget(&mut self, state: Number) {
         self.indices.set(state as usize, 0);
     }
@@ -204,7 +203,7 @@ impl<'a> Search<'a> {
                 if tagged & IS_NOT_ROOT == 0 {
                     let lowest = self.indices.get(state as usize);
                     let mut from = self.stack.len() - 1;
-                    // The states above it on the stack, and itself, which came last.
+                    // The component is the root and its descendants that are still on the stack.
                     while from > 0 {
                         let below = self.stack.get(from - 1) as usize;
                         if self.indices.get(below) < lowest {
@@ -234,7 +233,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Notes that the state at a place on the way has a step to this one, which has been entered.
+    /// Records a step from the state at index `place` of the path to the visited state `target`.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;
@@ -249,7 +248,7 @@ impl<'a> Search<'a> {
 enum Fair {
     Yes,
     No,
-    /// No, but these of its states may contain a fair component.
+    /// The component is unfair, but this subset of its states may contain a fair component.
     Without(Vec<Number>),
 }
 
@@ -257,11 +256,11 @@ enum Fair {
 struct Judge<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],
-    /// In how many members each class is enabled.
+    /// For each class, the number of members in which it is enabled.
     enabled: Vec<usize>,
-    /// In which member, by its place, it was seen last.
+    /// For each class, the position of the last member in which it was seen.
     seen_in: Vec<usize>,
-    /// Whether it is taken inside.
+    /// For each class, whether it is taken inside the component.
     is_taken: Vec<bool>,
     /// The classes whose counters are in use.
     met: Vec<Class>,
@@ -314,7 +313,7 @@ impl<'a> Judge<'a> {
         let strength = |class: &Class| self.strengths[*class as usize];
         let mut put_off_classes = self.met.iter().filter(|class| put_off(class));
         if put_off_classes.any(|c| self.enabled[*c as usize] == size) {
-            // Enabled everywhere and never taken: so in every part.
+            // The class is always enabled and never taken, so no subset is fair either.
             return Fair::No;
         }
         let is_forbidden = |step: Step| {

@@ -1,5 +1,5 @@
-//! Models without their types. Stateright's searches and Explorer are generic over a model, and large: for a command line they are
-//! compiled once, and not for each of its models. So is our own Explorer.
+//! Type-erased models. Stateright's checkers and both Explorers are large and generic over the
+//! model. Type erasure lets a program compile them once instead of once per model.
 
 use std::any::Any;
 use std::fmt::{self, Debug};
@@ -15,26 +15,23 @@ use crate::properties::{
     Run, Verdict,
 };
 
-/// A model whose states and actions are of types that only it knows.
+/// A model with type-erased states and actions.
 #[derive(Clone)]
 pub(crate) struct ErasedModel(Arc<dyn Steps>);
 
-/// A state of an [`ErasedModel`].
 pub(crate) type ErasedState = Erased<dyn StateValue>;
 
-/// An action of an [`ErasedModel`].
 pub(crate) type ErasedAction = Erased<dyn Value>;
 
-/// A value of a type that is not known.
 pub(crate) struct Erased<V: ?Sized>(Arc<V>);
 
-/// All that is asked of an action.
+/// The operations that an erased action supports.
 pub(crate) trait Value: Any + Debug + Send + Sync {
     fn as_any(&self) -> &dyn Any;
     fn equals(&self, other: &dyn Any) -> bool;
 }
 
-/// All that is asked of a state.
+/// The operations that an erased state supports.
 pub(crate) trait StateValue: Value {
     fn hash_into(&self, hasher: &mut dyn Hasher);
 }
@@ -66,11 +63,11 @@ impl<V: Value + ?Sized> Erased<V> {
         V::as_any(&self.0)
     }
 
-    /// The value.
+    /// Downcasts the value.
     ///
     /// # Panics
     ///
-    /// If it is of another type: of another model.
+    /// If the value is not a `T`, which means that it belongs to another model.
     pub(crate) fn revealed<T: 'static>(&self) -> &T {
         let value = self.0.as_any().downcast_ref();
         value.expect("states and actions come back to the model that they are of")
@@ -101,7 +98,7 @@ impl Hash for ErasedState {
     }
 }
 
-/// [`Model`] without types.
+/// A type-erased [`Model`].
 trait Steps: Any + Send + Sync {
     fn init_states(&self) -> Vec<ErasedState>;
     fn actions(&self, state: &ErasedState) -> Vec<ErasedAction>;
@@ -189,19 +186,17 @@ impl Model for ErasedModel {
 }
 
 impl ErasedModel {
-    /// A model without its types.
     pub(crate) fn new<M: Checkable>(model: Arc<M>) -> Self {
         Self(model)
     }
 
-    /// The model.
+    /// Downcasts the model.
     fn revealed<M: Checkable>(&self) -> &M {
         let model: &dyn Any = &*self.0;
         model.downcast_ref().expect("claims stay with their model")
     }
 }
 
-/// A claim about a model without its types.
 pub(crate) fn erased_claim<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
     let condition = match &property.condition {
         Condition::Always(holds) => Condition::Always(on_state(holds)),
@@ -229,7 +224,6 @@ pub(crate) fn erased_claim<M: Checkable>(property: &Property<M>) -> Property<Era
     }
 }
 
-/// A fairness assumption about a model without its types.
 pub(crate) fn erased_fairness<M: Checkable>(fairness: &Fairness<M>) -> Fairness<ErasedModel> {
     let class = Arc::clone(&fairness.class);
     Fairness {
@@ -257,7 +251,7 @@ fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
     Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
 }
 
-/// [`check_with_stateright`], on the model without its types: a little slower, and compiled once.
+/// Runs [`check_with_stateright`] on the erased model, which is slightly slower but compiled once.
 pub(crate) fn check_erased<M: Checkable>(
     model: Arc<M>,
     properties: &[Property<M>],
@@ -265,7 +259,7 @@ pub(crate) fn check_erased<M: Checkable>(
     settings: &Settings<'_>,
 ) -> Exploration<M> {
     let model = ErasedModel::new(model);
-    // Stateright has no others.
+    // Stateright checks only state properties.
     let of_states = properties.iter().filter(|property| {
         let condition = &property.condition;
         matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
@@ -306,7 +300,7 @@ pub(crate) fn check_erased<M: Checkable>(
     }
 }
 
-/// The run with the model's types.
+/// Downcasts the states and actions of a run.
 pub(crate) fn revealed_run<M: Checkable>(run: &Run<ErasedModel>) -> Run<M> {
     let steps = run.steps.iter().map(|(action, state)| {
         let action = action.revealed::<M::Action>().clone();

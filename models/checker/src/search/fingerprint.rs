@@ -6,7 +6,7 @@ use foldhash::quality::FixedState;
 
 use super::FingerprintBits;
 
-/// The hash by which a search knows a state. With 64 bits, the lower half is zero.
+/// The hash that identifies a state. The lower half of a 64-bit fingerprint is zero.
 pub type Fingerprint = u128;
 
 /// The fingerprint of a state. It is the same in every run.

@@ -1,4 +1,4 @@
-//! The steps between visited states, for claims about runs: 8 bytes a step.
+//! The state graph for liveness checks. Each step takes 8 bytes.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -9,9 +9,9 @@ use crate::properties::Strength;
 
 /// The number of a class of actions.
 pub type Class = u32;
-/// The class of actions that no fairness assumption is about.
+/// The class of the actions that no fairness assumption covers.
 pub const UNFAIR: Class = (1 << 31) - 1;
-/// Where a step leads that leaves the model's boundary.
+/// The target of a step that leaves the model's boundary.
 pub const OUTSIDE: Number = Number::MAX;
 
 const IS_LAST: u32 = 1 << 31;
@@ -23,7 +23,7 @@ pub const STEPS_MAX: usize = WITHOUT_STEPS as usize;
 /// A step to another state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Step {
-    /// Where it leads.
+    /// The successor state.
     pub target: Number,
     /// The class of its action.
     pub class: Class,
@@ -38,19 +38,19 @@ pub struct Expansion {
 }
 
 impl Expansion {
-    /// Begins with the steps of a state.
+    /// Starts to record the steps of a state.
     pub fn begin(&mut self, state: Number) {
         self.states.push((state, 0));
     }
 
-    /// Takes back the state that was begun last: not all of its steps are known.
+    /// Discards the most recent state, because its steps are incomplete.
     pub fn take_back(&mut self) {
         if let Some((_, steps)) = self.states.pop() {
             self.steps.truncate(self.steps.len() - steps as usize);
         }
     }
 
-    /// Adds a step of the state that was begun last.
+    /// Adds a step from the most recent state.
     #[inline]
     pub fn step(&mut self, step: Step) {
         if let Some((_, steps)) = self.states.last_mut() {
@@ -60,7 +60,7 @@ impl Expansion {
     }
 }
 
-/// The steps that change something, of each state that has been expanded.
+/// The non-stuttering steps of each expanded state.
 #[derive(Debug, Default)]
 pub struct Graph {
     first_steps: Segmented<u32>,
@@ -69,12 +69,12 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// How many steps it holds.
+    /// The number of steps.
     pub fn steps(&self) -> usize {
         self.steps.len()
     }
 
-    /// Takes steps in, when the level to which they lead has been settled.
+    /// Adds the steps of an expansion. `level` supplies the final numbers of their targets.
     pub fn extend(&mut self, expansion: Expansion, level: &Level) {
         let mut steps = expansion.steps.into_iter();
         for (state, count) in expansion.states {
@@ -96,12 +96,12 @@ impl Graph {
         }
     }
 
-    /// Makes a place for each state.
+    /// Grows the graph to `states` states. The new states are unexpanded.
     pub fn resize(&mut self, states: usize) {
         self.first_steps.resize(states, UNEXPANDED);
     }
 
-    /// How many states have a place.
+    /// The number of states, expanded or not.
     pub fn states(&self) -> usize {
         self.first_steps.len()
     }
@@ -111,7 +111,7 @@ impl Graph {
         self.first_steps.get(state as usize) != UNEXPANDED
     }
 
-    /// The step at an index, and the index of the next of the same state.
+    /// The step at index `at`, and the index of the next step from the same state.
     pub fn step(&self, at: u32) -> (Step, Option<u32>) {
         let (target, class) = self.steps.get(at as usize);
         let step = Step {
@@ -149,13 +149,13 @@ impl Graph {
         })
     }
 
-    /// How many bytes it takes, for the states and for the steps.
+    /// The bytes allocated for the states and for the steps.
     pub fn bytes(&self) -> (usize, usize) {
         (self.first_steps.bytes(), self.steps.bytes())
     }
 }
 
-/// Gives numbers to classes of actions, as they are met.
+/// Numbers the fairness classes in order of discovery.
 #[derive(Debug, Default)]
 pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 
@@ -163,7 +163,7 @@ pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
 
 impl Classes {
-    /// The number of a class. A worker remembers those that it has met in `known`.
+    /// The number of a class. `known` is the calling worker's cache.
     #[inline]
     pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
         let Some(class) = class else {
@@ -176,8 +176,8 @@ impl Classes {
         })
     }
 
-    /// The strength of each class, by its number, and a rank that does not depend on the order in
-    /// which they were met.
+    /// The strength and rank of each class, indexed by class number. Ranks do not depend on the
+    /// order of discovery.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -1,6 +1,6 @@
 //! Notices a search whose depth keeps growing while its frontier does not.
 //!
-//! A finite model can have that shape too, so it is a reason for a diagnosis, and no verdict.
+//! A finite model can behave like that too, so the result is a diagnostic and not a verdict.
 
 use stateright::Model;
 
@@ -14,7 +14,7 @@ pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 const GENERATED_MIN: usize = 100_000;
 /// The frontier is first measured at this depth, and then whenever the depth has doubled.
 const FIRST_DEPTH: usize = 128;
-/// Meanwhile, three counters that grow independently multiply the frontier by less than this.
+/// When the depth doubles, three independent counters grow the frontier by less than this factor.
 const FACTOR_MAX: usize = 8;
 
 /// The frontier of a search at its last measurement.
@@ -25,11 +25,11 @@ pub struct Growth {
 }
 
 impl Growth {
-    /// The most steps of the run that shows the growth.
+    /// The maximum length of the run that shows the growth.
     pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
 
-    /// The name of an invariant whose violation ends a search, because the states beyond it are
-    /// probably without end.
+    /// The name of an invariant whose violation ends a search, because the state space is then
+    /// probably infinite.
     pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
 
     /// Whether a witness of the property with this name ends a search for all properties.
@@ -37,7 +37,7 @@ impl Growth {
         property == Self::WITHIN_LIMITS && settings.options.stop_at.is_none()
     }
 
-    /// It notices nothing unless the settings ask for that.
+    /// Creates a detector, which is disabled unless `stops_at_growth` is set.
     pub fn new(settings: &Settings<'_>) -> Self {
         Self {
             next_depth: match settings.stops_at_growth {

@@ -18,8 +18,8 @@ const MEMORY_DIVISOR: usize = 4;
 /// More states with one hash suggest that `Hash` omits a field.
 const SHARING_MAX: usize = 256;
 
-/// The states that are compared. Unless it is `Never`, all states are compared in an actor model,
-/// and in any model after two different states have had one hash.
+/// Selects the states to compare with `==`. Except with `Never`, all states are compared if the
+/// model is an actor model or if two different states have had the same hash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

@@ -1,8 +1,8 @@
-//! Claims about fair runs: a fair component or a fair dead end that refutes one, and the run to it.
+//! Liveness checking: finds a run to a fair component or a fair dead end that violates a property.
 //!
-//! What refutes a claim is a run that goes somewhere and stays in a fair component for ever. For each kind
-//! of claim the states are named where such a run may begin to count (*roots*), where it may go
-//! (*allowed*), and what it must visit again and again (*must*):
+//! A counterexample is a run that eventually stays in a fair component forever. Each kind of
+//! property defines the states where the violation may begin (*roots*), the states that the run may
+//! then visit (*allowed*), and the states that it must visit infinitely often (*must*):
 //!
 //! | claim | roots | allowed | must |
 //! | --- | --- | --- | --- |
@@ -26,9 +26,9 @@ const BATCH: usize = 32;
 pub struct Space<'a> {
     /// The steps.
     pub graph: &'a Graph,
-    /// The first number of each level.
+    /// The number of the first state of each level.
     pub levels: &'a [usize],
-    /// Where each state is first reached from.
+    /// The parent of each state in the breadth-first tree.
     pub parents: &'a Segmented<Number>,
     /// The strength of each class, and a rank that does not depend on threads.
     pub classes: &'a [(Strength, usize)],
@@ -36,47 +36,47 @@ pub struct Space<'a> {
     pub has_boundary: bool,
 }
 
-/// A claim about fair runs, as sets of expanded states.
+/// A liveness property, as sets of expanded states.
 pub struct Claim<'a> {
     pub kind: Kind<'a>,
-    /// Where the goal is met.
+    /// The states that meet the goal.
     pub goal: &'a BitSet,
-    /// Where a bound of the model withholds a step.
+    /// The states in which a bound of the model disables a step.
     pub bound: Option<&'a BitSet>,
 }
 
-/// The kind of a claim.
+/// The kind of a liveness property.
 pub enum Kind<'a> {
     Eventually,
-    /// With the states in which the trigger is true.
+    /// Holds the states in which the trigger is true.
     LeadsTo(&'a BitSet),
     InfinitelyOften,
     EventuallyAlways,
 }
 
-/// A counterexample to a claim about fair runs: a path from an initial state, and a cycle from the
-/// end of the path. If the cycle has no steps, the run stutters there.
+/// A counterexample to a liveness property: a path from an initial state, and a cycle from the end
+/// of the path. If the cycle has no steps, the run stutters there.
 #[derive(Debug)]
 pub struct Lasso {
     pub stem: Vec<Number>,
     pub cycle: Vec<Step>,
 }
 
-/// The result on a claim.
+/// The result for a liveness property.
 pub enum Finding {
-    /// No fair run refutes it.
+    /// No fair run violates the property.
     Holds,
-    /// None could: nowhere does it ask for a goal that is not met already.
+    /// The property holds vacuously: the goal is already met wherever it is required.
     Vacuous,
-    /// This one does.
+    /// This fair run violates the property.
     Fails(Lasso),
-    /// None does, but some are cut short by a bound of the model, or by its boundary. With a
-    /// shortest way to a state in which a bound is used up.
+    /// No fair run violates the property, but a bound or the model's boundary cuts some runs short.
+    /// Holds a shortest path to a state that reaches a bound.
     Bound(Option<Vec<Number>>),
 }
 
 impl Space<'_> {
-    /// Decides a claim. Also returns how many bytes that took at most.
+    /// Decides a property. Also returns the peak memory use in bytes.
     pub fn decide(&self, claim: &Claim<'_>) -> (Finding, usize) {
         let strengths: Vec<Strength> = self.classes.iter().map(|(strength, _)| *strength).collect();
         let mut region = self.region(claim);
@@ -118,7 +118,7 @@ impl Space<'_> {
         let entry = *stem.last().expect("a way has a state");
         let members = component_of(self.graph, &fair.all, entry);
         let cycle = self.cycle(entry, &members, without_goal.as_ref());
-        // Standing still is easier to read, if it is no longer.
+        // Prefer a dead end unless its run is longer, because it is easier to read than a cycle.
         let length = stem.len() + cycle.len();
         let dead_end = match cycle.is_empty() {
             true => None,
@@ -131,7 +131,7 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // The ways take a number for each state.
+        // The path search stores one number per state.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -154,7 +154,7 @@ impl Space<'_> {
         is_allowed && self.graph.is_expanded(state)
     }
 
-    /// The allowed states that are reached from roots by way of allowed states.
+    /// The allowed states that are reachable from a root through allowed states.
     fn region(&self, claim: &Claim<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
@@ -199,8 +199,8 @@ impl Space<'_> {
         }
     }
 
-    /// A shortest way from an initial state to one of `targets` that refutes the claim so far: by way of
-    /// allowed states, from a root on. None if it would take more than `length` states.
+    /// A shortest path from an initial state to one of `targets` that passes a root and then visits
+    /// only allowed states. Returns `None` if the path needs more than `length` states.
     fn way_to(&self, claim: &Claim<'_>, targets: &BitSet, length: usize) -> Option<Vec<Number>> {
         const UNKNOWN: Number = Number::MAX;
         let mut from = Segmented::of(UNKNOWN, self.graph.states());
@@ -239,7 +239,7 @@ impl Space<'_> {
         None
     }
 
-    /// The way to a state: the one that was found from a root, and before it the one to the root.
+    /// Reconstructs the path from an initial state through a root to `state`.
     fn way_back(&self, state: Number, from: &Segmented<Number>) -> Vec<Number> {
         let mut way = vec![state];
         let mut at = state;
@@ -255,8 +255,8 @@ impl Space<'_> {
         way
     }
 
-    /// A fair cycle from `start` within a fair component: from where it stands it always goes the shortest
-    /// way to whatever fairness still asks for. Empty if it may stand still.
+    /// Builds a fair cycle from `start` within a fair component, by repeatedly taking the shortest
+    /// path to an unmet obligation. The cycle is empty if the run may stutter at `start`.
     fn cycle(&self, start: Number, members: &BitSet, must: Option<&BitSet>) -> Vec<Step> {
         let mut open = Open::new(self, members, must);
         open.visit(start);
@@ -279,8 +279,8 @@ impl Space<'_> {
         cycle
     }
 
-    /// The shortest walk within a component to a state, or over a step, that is wanted: asked of a
-    /// state without a step, and of each of its steps.
+    /// The shortest walk within a component to a wanted state or through a wanted step. The
+    /// predicate is called for each state with no step, and then with each of its steps.
     fn walk(
         &self,
         start: Number,
@@ -321,15 +321,15 @@ impl Space<'_> {
     }
 }
 
-/// The demands that a cycle does not meet yet: those of fairness, and the states that the claim makes it visit.
+/// The obligations that a cycle has not yet met: fairness classes, and states that it must visit.
 struct Open<'a> {
     space: &'a Space<'a>,
     members: &'a BitSet,
-    /// Weak classes that are to be taken, or to be disabled somewhere.
+    /// Weak classes that the cycle must take, unless one of its states disables them.
     weak: Vec<Class>,
-    /// Strong classes that are to be taken.
+    /// Strong classes that the cycle must take.
     strong: Vec<Class>,
-    /// States of which one is to be visited.
+    /// The cycle must visit one of these states.
     must: Option<&'a BitSet>,
 }
 
@@ -380,7 +380,7 @@ impl<'a> Open<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// A step is one of every class that has an action from the one state to the other.
+    /// Marks as taken every class that has an action from `from` to `to`.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

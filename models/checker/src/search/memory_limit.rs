@@ -32,8 +32,8 @@ impl MemoryLimit {
         }
     }
 
-    /// Whether the limit is exceeded. `allocated` is what the search is known to hold: the
-    /// allocator may serve that from pages that were resident before.
+    /// Whether the limit is exceeded. `allocated` is the known size of the search in bytes. It is
+    /// checked separately, because the allocator may reuse pages that were already resident.
     pub fn is_exceeded(&self, allocated: usize) -> bool {
         if allocated > self.bytes_max {
             return true;

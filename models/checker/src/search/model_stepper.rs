@@ -45,8 +45,8 @@ where
     explore_model((model, properties, fairness), None, &settings)
 }
 
-/// With a `representative`, the search visits only the first state that it reaches of those with
-/// the same image. Every run is therefore a run of the model. There must be no liveness property.
+/// With a `representative`, the search visits only the first state that it reaches in each symmetry
+/// class. Every run is therefore a run of the model. There must be no liveness property.
 pub fn explore_model<M>(
     (model, properties, fairness): Parts<'_, M>,
     representative: Option<Representative<M::State>>,

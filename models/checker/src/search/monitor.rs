@@ -40,7 +40,7 @@ impl<'a> Monitor<'a> {
         }
     }
 
-    /// Notes the counts and the phase of a search with several phases. The first has no name.
+    /// Records the counts and the current phase. The name of the first phase is empty.
     pub(crate) fn enter(&self, progress: Progress, phase: String) {
         let mut status = lock(&self.status);
         (status.progress, status.phase) = (progress, phase);
@@ -72,7 +72,7 @@ impl<'a> Monitor<'a> {
         self.start.elapsed()
     }
 
-    /// The limit that stops a search with so many states, which is known to hold so many bytes.
+    /// The limit, if any, that stops a search with `states` states and `bytes` allocated bytes.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
         let options = &self.settings.options;
         if options

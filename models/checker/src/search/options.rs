@@ -31,7 +31,7 @@ pub struct Options<'a> {
 }
 
 impl Default for Options<'_> {
-    /// As many threads as the machine has, 8 GiB, 64-bit fingerprints, to the end, silently.
+    /// Uses all cores, 8 GiB and 64-bit fingerprints, with no time limit or progress reports.
     fn default() -> Self {
         Self {
             threads: std::thread::available_parallelism().map_or(1, usize::from),

@@ -5,9 +5,11 @@
 //! [`Quotient`] treats states with the same canonical form as one equivalence class, and expands
 //! the first state that it finds in each class.
 //!
-//! This is sound if the canonical form *commutes* with steps: equivalent states must have
-//! equivalent successors, by actions of the same fairness classes. [`Quotient::commutes`] tests one
-//! state, and [`Quotient::same_steps`] tests a sample of the classes during a search.
+//! * **Claim:** equivalent states have equivalent futures, so the search needs only one of them.
+//! * **Condition:** the canonical form *commutes* with steps: equivalent states have equivalent
+//!   successors, by actions of the same fairness classes. They also agree on every property.
+//! * **Check:** [`Quotient::commutes`] tests one state, and [`Quotient::same_steps`] tests a sample
+//!   of the classes (1 in 8) during a search.
 //!
 //! A run of the quotient is a run of the model. A cycle returns to an equivalent state, which need
 //! not be the same state. [`Quotient::unroll`] repeats the cycle in the original model.
@@ -151,7 +153,7 @@ impl<M: Comparable> Quotient<M> {
             });
             steps.collect()
         };
-        // The search comes to these steps later, and reports a panic then.
+        // Ignore a panic here. The search reports it when it takes these steps.
         let steps = |state| catch_unwind(AssertUnwindSafe(|| steps(state))).ok();
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
@@ -267,7 +269,7 @@ impl<M: Comparable> Quotient<M> {
     /// Converts a run of the quotient to a run of the original model, with `turns` iterations of
     /// its cycle.
     pub fn unroll(&self, run: &Run<Self>, turns: usize) -> Run<M> {
-        // Up to the end of the first turn, the states that stand for their classes are those of a run.
+        // The representatives form a run of the model until the first iteration of the cycle ends.
         let begins = run.cycle.unwrap_or(run.steps.len());
         let (stem, cycle) = run.steps.split_at(begins);
         let first = stem.iter().chain(cycle.iter().filter(|_| turns > 0));
@@ -311,7 +313,7 @@ impl<M: Comparable> Quotient<M> {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
     }
 
-    /// Covers the initial states and the successors of a class, which the search may merge unseen.
+    /// Checks the initial states and the successors of a class before the search can merge them.
     fn agrees(&self, class: &Representative<M::State>) -> bool {
         let (model, properties) = (&self.model, self.model.properties());
         let states = [model.init_states(), model.next_states(class.canonical())];
@@ -373,9 +375,9 @@ impl<M: Comparable> Model for Quotient<M> {
         self.model.as_svg(path)
     }
 
-    /// The model's own properties, of which there may be 64, and the check that the canonical form
-    /// preserves them. An `eventually` property adds the check that no step stays within its class,
-    /// because the quotient would hide a cycle of such steps.
+    /// The model's own properties (at most 64), and the check that the canonical form preserves
+    /// them. An `eventually` property adds the check that no step stays within its class, because
+    /// the quotient would hide a cycle of such steps.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

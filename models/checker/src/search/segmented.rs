@@ -1,4 +1,4 @@
-//! A list that grows without moving what it holds, so that growing takes no memory twice.
+//! A list that grows without moving its items, so it never needs memory for a second copy.
 
 const SEGMENT_BITS: usize = 14;
 const SEGMENT: usize = 1 << SEGMENT_BITS;
@@ -27,7 +27,7 @@ impl<T: Copy> Segmented<T> {
         list
     }
 
-    /// How many items it holds.
+    /// The number of items.
     pub fn len(&self) -> usize {
         self.len
     }
@@ -51,7 +51,7 @@ impl<T: Copy> Segmented<T> {
     pub fn push(&mut self, item: T) {
         let segment = self.len >> SEGMENT_BITS;
         if segment == self.segments.len() {
-            // The first grows as it fills, for small models.
+            // The first segment grows on demand, to save memory for small models.
             let capacity = if segment == 0 { 0 } else { SEGMENT };
             self.segments.push(Vec::with_capacity(capacity));
         }
@@ -59,7 +59,7 @@ impl<T: Copy> Segmented<T> {
         self.len += 1;
     }
 
-    /// Takes the last item. Its memory is kept for the next.
+    /// Removes the last item, and keeps the capacity.
     pub fn pop(&mut self) -> Option<T> {
         self.len = self.len.checked_sub(1)?;
         self.segments[self.len >> SEGMENT_BITS].pop()
@@ -75,14 +75,14 @@ impl<T: Copy> Segmented<T> {
         items.into_iter().for_each(|item| self.push(item));
     }
 
-    /// Makes it longer by equal items.
+    /// Appends copies of `item` until the list has at least `len` items.
     pub fn resize(&mut self, len: usize, item: T) {
         while self.len < len {
             self.push(item);
         }
     }
 
-    /// How many bytes it takes.
+    /// The allocated size in bytes.
     pub fn bytes(&self) -> usize {
         let items: usize = self.segments.iter().map(Vec::capacity).sum();
         items * size_of::<T>() + self.segments.capacity() * size_of::<Vec<T>>()
@@ -99,12 +99,12 @@ impl BitSet {
         Self(Segmented::of(0, limit.div_ceil(64)))
     }
 
-    /// Whether it has this number.
+    /// Whether the set contains `number`.
     pub fn contains(&self, number: u32) -> bool {
         self.0.get(number as usize / 64) >> (number % 64) & 1 == 1
     }
 
-    /// Puts a number in. Returns whether it is new.
+    /// Inserts a number, and returns whether it is new.
     pub fn insert(&mut self, number: u32) -> bool {
         let at = number as usize / 64;
         let word = self.0.get(at);
@@ -112,7 +112,7 @@ impl BitSet {
         word >> (number % 64) & 1 == 0
     }
 
-    /// Takes a number out.
+    /// Removes a number.
     pub fn remove(&mut self, number: u32) {
         let at = number as usize / 64;
         self.0.set(at, self.0.get(at) & !(1 << (number % 64)));
@@ -123,7 +123,7 @@ impl BitSet {
         self.0.resize(limit.div_ceil(64), 0);
     }
 
-    /// Its numbers, in order.
+    /// The members in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = u32> {
         (0..self.0.len()).flat_map(|at| {
             let mut word = self.0.get(at);
@@ -135,7 +135,7 @@ impl BitSet {
         })
     }
 
-    /// How many bytes it takes.
+    /// The allocated size in bytes.
     pub fn bytes(&self) -> usize {
         self.0.bytes()
     }

@@ -9,8 +9,8 @@ use super::Options;
 use super::identities::Comparison;
 use crate::properties::Exploration;
 
-/// How the states of a protocol's model are searched. A model that does not meet the conditions of
-/// subsumption gets the full search, whatever is asked for.
+/// The search algorithm for a protocol's model. A model that does not meet the conditions of
+/// subsumption always gets the full search.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, clap::ValueEnum)]
 #[non_exhaustive]
 pub enum Search {
@@ -80,13 +80,13 @@ pub struct Settings<'a> {
     pub(crate) depth_max: usize,
     /// Whether the search stops once every property has a witness.
     pub(crate) stops_when_decided: bool,
-    /// Whether the search stops to show a run if its depth keeps growing while its frontier does not.
+    /// Whether the search stops to show a run if its depth keeps growing but its frontier does not.
     pub(crate) stops_at_growth: bool,
-    /// Whether a step with several results gets a verdict. Otherwise the search panics.
+    /// Whether a nondeterministic step gets a verdict. Otherwise the search panics.
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
-    /// Whether random walks show the step properties each action that has no next state, as a
-    /// stuttering step.
+    /// Whether random walks treat an action without a next state as a stuttering step, and check
+    /// the step properties on it.
     pub(crate) judges_stuttering: bool,
     /// Whether the user has chosen the memory limit, which then overrides that of a builder.
     pub(crate) has_memory_flag: bool,
@@ -116,7 +116,7 @@ impl<'a> Settings<'a> {
         self.phases = Some(Listener(to));
     }
 
-    /// A limit that suits the default of 8 GiB, and rises in proportion to a higher memory limit.
+    /// Scales `limit`, which suits the default of 8 GiB, in proportion to a higher memory limit.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8

@@ -31,11 +31,11 @@ use super::{Options, Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{End, Exploration, Memory, Panic, Progress, Property, Run, Verdict};
 
-/// A walk prefers a kind of action to another by a factor of up to two to the power of this number.
+/// The base-2 logarithm of the largest ratio between the weights of two kinds of action.
 const PREFERENCE: u64 = 6;
-/// A walk looks at the limits of time and memory after so many steps.
+/// The number of steps between two checks of the time and memory limits.
 const LIMITS_EVERY: usize = 1 << 12;
-/// The longest time for making a run smaller.
+/// The time limit for shrinking a run.
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
 /// Takes random walks, and checks each state and step. The verdicts and runs do not depend on the
@@ -114,7 +114,7 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Calls `work` on each thread, with `true` on the first. Returns a limit that has stopped one of them.
+/// Calls `work` on each thread, with `true` on the first. Returns any limit that stopped a thread.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -130,7 +130,7 @@ fn on_all_threads(
     })
 }
 
-/// A walk, by the actions that lead to its current state.
+/// A walk, stored as the actions that lead to its current state.
 #[derive_where(Clone; M::State, M::Action)]
 struct Walk<M: Model> {
     seed: u64,
@@ -138,7 +138,7 @@ struct Walk<M: Model> {
     actions: Vec<M::Action>,
     /// Whether the last action is being tried.
     is_trying: bool,
-    /// Whether it has shown a property with which the walks end.
+    /// Whether this walk has found a witness that ends the simulation.
     is_last: bool,
 }
 
@@ -146,7 +146,7 @@ struct Walk<M: Model> {
 struct Fork<M: Model> {
     state: M::State,
     untried: Vec<M::Action>,
-    /// The step that has led here: its place in [`Branches::steps`].
+    /// The index in [`Branches::steps`] of the step that led to this state.
     step: Option<usize>,
 }
 
@@ -157,7 +157,7 @@ struct Branches<M: Model> {
     preferences: u64,
     /// The fingerprints of the states.
     visited: HashSet<u64>,
-    /// Each step, with the place of the one before it.
+    /// Each step, with the index of its predecessor.
     steps: Vec<(Option<usize>, M::Action)>,
     forks: Vec<Fork<M>>,
 }
@@ -179,7 +179,7 @@ fn fingerprint(state: &impl Hash) -> u64 {
     FixedState::default().hash_one(state)
 }
 
-/// The first walk that shows something.
+/// The first walk that is a witness of a property.
 type Shown<M> = Mutex<Option<Walk<M>>>;
 
 /// A walk that ended with a panic, and its message.
@@ -193,7 +193,7 @@ struct Simulation<'a, M: Model> {
     first_seed: u64,
     judges_stuttering: bool,
     options: &'a Options<'a>,
-    /// Of each property, the walk with the lowest seed that shows it, or refutes it.
+    /// For each property, the witness walk with the lowest seed.
     shown: Vec<Shown<M>>,
     /// The panic in the walk with the lowest seed.
     caught: Mutex<Option<(u64, Caught<M>)>>,
@@ -218,7 +218,7 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    /// Takes walks until there are enough. Returns the limit that has stopped it, if one has.
+    /// Takes walks until no seed is left. Returns the limit that stopped the worker, if any.
     fn work(&self, progress: Option<&(dyn Fn(&Progress) + Sync)>) -> Option<End> {
         let mut reported = Instant::now();
         loop {
@@ -255,7 +255,6 @@ where
         interrupt.is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 
-    /// The limit that is reached, if one is.
     fn limit(&self) -> Option<End> {
         let options = self.options;
         let is_late = options
@@ -269,7 +268,7 @@ where
         }
     }
 
-    /// Takes the walk with this seed. `walk` has it as far as it has come. Returns the limit that has stopped it, if one has.
+    /// Takes the walk with this seed, and records it in `walk`. Returns any limit that stopped it.
     fn walk(&self, seed: u64, walk: &mut Option<Walk<M>>) -> Option<End> {
         let absolute_seed = self.first_seed.wrapping_add(seed);
         let mut random = Rng::with_seed(absolute_seed);
@@ -328,7 +327,7 @@ where
         }
     }
 
-    /// Takes an action that leads to a state in which the walk has not been. Returns that state, if there is one.
+    /// Takes an action that leads to an unvisited state, if there is one, and returns that state.
     fn step(
         &self,
         Fork {
@@ -371,7 +370,7 @@ where
         None
     }
 
-    /// Keeps the walk for each property that its end shows, unless an earlier one has.
+    /// Records the walk for each property that it witnesses, unless an earlier walk is recorded.
     fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {
@@ -410,7 +409,7 @@ where
         let end = self.end.load(Ordering::Relaxed);
         let verdicts = self.properties.iter().zip(&self.shown);
         let verdicts = verdicts.map(|(property, shown)| {
-            // A walk behind the end was taken only because there are several threads.
+            // Ignore walks past the last seed, which a single thread would not have taken.
             let shown = lock(shown).take().filter(|walk| walk.seed < end);
             let run = shown.map(|walk| self.run(property, walk));
             Verdict::new(property.clone(), run, false)
@@ -454,14 +453,14 @@ where
         }
     }
 
-    /// The run of a walk that shows the property: of a counterexample, without actions that it does not need.
+    /// Converts a witness walk to a run. A counterexample is shrunk first.
     fn run(&self, property: &Property<M>, mut walk: Walk<M>) -> Run<M> {
         if !property.condition.witness_is_example() {
             self.make_smaller(property, &mut walk);
         }
         let run = self.shows(property, &walk.initial, &walk.actions);
         let run = run.expect("it has shown it before: otherwise the model is not deterministic");
-        // Where the model's code panics, this cannot be asked.
+        // Validation is skipped if the model panics.
         let valid = catch_unwind(AssertUnwindSafe(|| {
             validate(self.model, property, &[], &run)
         }));
@@ -471,7 +470,7 @@ where
         run
     }
 
-    /// Leaves out actions that the walk does not need to show the property, unless that takes too long.
+    /// Shrinks a witness by removing unnecessary actions, within a time limit.
     fn make_smaller(&self, property: &Property<M>, walk: &mut Walk<M>) {
         let begin = Instant::now();
         let mut part = walk.actions.len().div_ceil(2);
@@ -483,7 +482,7 @@ where
                 }
                 let rest = (at + part).min(walk.actions.len());
                 let fewer = [&walk.actions[..at], &walk.actions[rest..]].concat();
-                // Where the model's code panics, no walk has been.
+                // The shorter run may reach a new state where the model panics. Reject it then.
                 let shows = AssertUnwindSafe(|| self.shows(property, &walk.initial, &fewer));
                 match catch_unwind(shows).unwrap_or(None) {
                     Some(run) => {
@@ -500,7 +499,7 @@ where
         }
     }
 
-    /// The run of these actions up to where it shows the property, if it does. What cannot be done is left out.
+    /// Replays the actions up to the first witness of the property, if any. Skips disabled actions.
     fn shows(
         &self,
         property: &Property<M>,
@@ -517,7 +516,7 @@ where
         is_shown.then_some(run)
     }
 
-    /// Takes those of these actions that can be taken, until a step is the last one. Returns whether one was.
+    /// Replays the enabled actions until the predicate accepts a step. Returns whether it did.
     fn replay(
         &self,
         initial: &M::State,
@@ -549,7 +548,7 @@ where
     }
 }
 
-/// Chooses an action: first its kind, as the branch with this seed prefers it, and then one of this kind.
+/// Chooses a kind of action with the weights that `seed` determines, then an action of that kind.
 pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(Discriminant<A>, u64)> = Vec::new();
     for action in actions {
@@ -571,8 +570,8 @@ pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     its().nth(number).expect("there are as many")
 }
 
-/// A count of distinct states that takes little memory, and is right to about a hundredth (P. Flajolet, É. Fusy, O. Gandouet, F. Meunier:
-/// HyperLogLog, AofA 2007).
+/// Estimates the number of distinct states in little memory, with an error of about 1% (P.
+/// Flajolet, É. Fusy, O. Gandouet, F. Meunier: HyperLogLog, AofA 2007).
 struct Sketch(Vec<AtomicU8>);
 
 impl Sketch {
@@ -611,7 +610,7 @@ mod tests {
     use super::*;
     use crate::properties::Condition;
 
-    /// A number that is doubled or increased, and whose steps panic from some number on.
+    /// A model that doubles or increases a number, and panics once it reaches `panics_from`.
     struct Numbers {
         panics_from: u32,
     }
@@ -696,7 +695,7 @@ mod tests {
         };
         let walked = simulate(&model, &properties, walks, &Options::default());
         assert_eq!(walked.progress.generated, 1008);
-        // The run to each was replayed, whichever branch it is on.
+        // Every witness was replayed, regardless of its branch.
         assert!(walked.verdicts.iter().all(Verdict::holds));
     }
 

@@ -1,4 +1,4 @@
-//! Stateright's own checkers on the same models, to compare with.
+//! Runs Stateright's own checkers on the same models, for comparison.
 
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -30,9 +30,9 @@ pub enum StaterightSearch {
     DepthFirst,
 }
 
-/// Visits every reachable state within the model's boundary, with one of Stateright's checkers. Only
-/// state properties get a verdict, and a witness need not be a shortest one. If the boundary excludes
-/// a state, the search ends with [`End::Boundary`], and a property without a witness is undecided.
+/// Visits every reachable state within the boundary, with one of Stateright's checkers. Only state
+/// properties get a verdict, and a witness need not be a shortest one. If the boundary excludes a
+/// state, the search ends with [`End::Boundary`], and a property without a witness is undecided.
 ///
 /// A search that is interrupted or reaches a limit is not exhaustive. If the model panics, no
 /// property is decided. Only the panic message is reported, because Stateright does not record the
@@ -72,12 +72,12 @@ where
     M::State: Clone + Debug + Hash + PartialEq,
     M::Action: Clone + Debug + PartialEq,
 {
-    // A thread of its own joins the workers, so that their end is noticed at once.
+    // A separate thread joins the workers, so that their completion is noticed immediately.
     let workers = checker.handles();
     let (over, is_over) = mpsc::channel();
     let join = move || {
         let joined: Result<Vec<()>, _> = workers.into_iter().map(JoinHandle::join).collect();
-        // Nobody listens to a search that was left behind.
+        // The receiver is gone if the search was abandoned.
         let _ = over.send(joined.err());
     };
     std::thread::spawn(join);
@@ -117,7 +117,7 @@ where
         frontier: 0,
         elapsed: start.elapsed(),
     };
-    // Their paths are found by stepping the model, which may panic again.
+    // Stateright rebuilds each discovery's path by stepping the model, which may panic again.
     let mut discoveries = match end {
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),

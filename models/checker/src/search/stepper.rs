@@ -14,7 +14,7 @@ use super::graph::{Class, Classes, KnownClasses, UNFAIR};
 pub use super::monitor::Monitor;
 use crate::properties::{Fairness, Property};
 
-/// The fairness class of an action: the index of its assumption, and its number there.
+/// The fairness class of an action: an assumption's index, and a class number within it.
 pub type ClassName = (usize, u64);
 
 /// Steps a model on one thread of a search.
@@ -151,7 +151,7 @@ pub struct Successors<'a> {
     classes: Option<&'a Classes>,
     known_classes: KnownClasses,
     pub(crate) list: Vec<Successor>,
-    /// The properties of which a step from the current state is a witness, with its target.
+    /// Pairs of a property's index and the target of its witness step from the current state.
     pub(crate) witnessed: Vec<(usize, Fingerprint)>,
     /// How many actions of the current state were begun.
     pub(crate) begun: u32,

@@ -1,9 +1,9 @@
 //! The search for one run in which several features all occur.
 //!
-//! A state does not record which features a run has used, and the exhaustive search would grow if
-//! it did. This search therefore pairs each state with the signs seen on the way to it. It follows
-//! seeded random paths, and begins most of them at the states with the most signs. Each path puts
-//! off a random set of signs, because an early fault can leave no bounds for the features.
+//! A state does not record which features a run has used, because that would enlarge the exhaustive
+//! search. This search therefore pairs each state with the signs (evidence of features) seen so
+//! far. It follows seeded random paths, mostly from the states with the most signs. Each path
+//! postpones a random set of signs, because an early fault can exhaust bounds that features need.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::Hash;

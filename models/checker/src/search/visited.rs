@@ -1,8 +1,7 @@
 //! The states that a search has visited: a fingerprint and a number for each.
 //!
-//! States get their numbers level by level, and within a level in the order of their fingerprints, so
-//! that numbers do not depend on threads. While a level is being generated, its new states have
-//! provisional numbers.
+//! States are numbered level by level, and by fingerprint within a level, so that numbers do not
+//! depend on threads. While a level is being generated, its new states have provisional numbers.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
@@ -13,9 +12,9 @@ use prefetch_index::prefetch_index;
 use super::FingerprintBits;
 use super::fingerprint::Fingerprint;
 
-/// As many bits of fingerprints as a table stores.
+/// A fingerprint truncated to the width that a table stores.
 trait Stored: Copy + Eq + Ord + Send + Sync {
-    /// Its form in memory.
+    /// The representation in a table entry.
     type Words: Default + Send + Sync;
 
     /// The part of a fingerprint that a table stores.
@@ -71,20 +70,20 @@ const VACANT: Number = Number::MAX;
 const SHARD_BITS: u32 = 7;
 const SHARDS: usize = 1 << SHARD_BITS;
 
-/// A table that is this full grows …
+/// The load factor at which a shard grows.
 const LOAD_MAX: f64 = 0.85;
-/// … by this factor: little, for what a table has free it takes from the states.
+/// The growth factor. It is small, because empty slots count against the memory limit.
 const GROWTH: f64 = 1.2;
-/// All wait while tables grow; with one that is full grow those of which no larger part is free than this.
+/// Growing blocks all threads, so every shard with at most `1 / FREE_PART` free grows together.
 const FREE_PART: usize = 32;
 const CAPACITY_MIN: usize = 8;
 
-/// A place of a table. It is read without a lock: its number is written last, and as long as that is
-/// vacant nothing else counts.
+/// A table slot, which is read without a lock. `number` is written last, and the other fields are
+/// invalid while it is `VACANT`.
 struct Entry<F: Stored> {
     fingerprint: F::Words,
     number: AtomicU32,
-    /// Of a new state: the smallest number of a state from which it was reached.
+    /// For a new state, the smallest number among its parents.
     parent: AtomicU32,
 }
 
@@ -108,27 +107,25 @@ impl<F: Stored> Entry<F> {
     }
 }
 
-/// A table of its own for each part of the fingerprints' range, so that threads rarely meet, and only a
-/// small part is there twice while it grows. Places are in the order of fingerprints, and collisions go
-/// to the next.
+/// The table for one range of fingerprints. Sharding reduces contention, and the extra memory
+/// needed during growth. Slots are in fingerprint order, and collisions use linear probing.
 struct Shard<F: Stored> {
     entries: Vec<Entry<F>>,
-    /// How many entries it may have.
+    /// The maximum number of entries before the shard must grow.
     room: usize,
     /// Held while an entry is added.
     filling: Apart<Mutex<Filling<F>>>,
-    /// When no more states are visited: all of them, in the order of their fingerprints.
+    /// All states, sorted by fingerprint. `pack` fills this after the last visit.
     packed: (Vec<F>, Vec<Number>),
 }
 
 struct Filling<F> {
-    /// How many entries there are.
     len: usize,
-    /// The new states of the level that is being generated, as they came.
+    /// The new states of the current level, in insertion order.
     fresh: Vec<F>,
 }
 
-/// In cache lines of its own, so that writing it does not disturb those who read what stands beside it.
+/// Aligns a value to its own cache lines, to prevent false sharing.
 #[repr(align(128))]
 struct Apart<T>(T);
 
@@ -148,14 +145,14 @@ impl<F: Stored> Shard<F> {
         }
     }
 
-    /// Where a fingerprint belongs, if nothing else stands there.
+    /// The slot at which probing for a fingerprint starts.
     fn place(&self, fingerprint: F) -> usize {
         let place = u128::from(fingerprint.upper() << SHARD_BITS) * self.entries.len() as u128;
         (place >> 64) as usize
     }
 
-    /// The entry of a fingerprint and its number, or the vacant one where it is to stand, from a place
-    /// on. None if there are no entries.
+    /// Probes from slot `at`, and returns the index and state number of the matching or first
+    /// vacant slot. Returns `None` if the shard has no slots.
     fn find(&self, fingerprint: F, mut at: usize) -> Option<(usize, Number)> {
         loop {
             let entry = self.entries.get(at)?;
@@ -175,7 +172,7 @@ impl<F: Stored> Shard<F> {
         let (mut at, mut number) = found.ok_or(Full)?;
         if number == VACANT {
             let mut filling = self.filling();
-            // Somebody may have come first.
+            // Another thread may have filled the slot before this one took the lock.
             (at, number) = self.find(fingerprint, at).ok_or(Full)?;
             if number == VACANT {
                 if filling.len == self.room {
@@ -203,12 +200,12 @@ impl<F: Stored> Shard<F> {
         })
     }
 
-    /// How many more entries it may have.
+    /// The remaining capacity, in entries.
     fn free(&self) -> usize {
         self.room - self.filling().len
     }
 
-    /// Grows. Returns by how many bytes, and how many more it took meanwhile.
+    /// Grows the shard. Returns the bytes added, and the extra bytes used temporarily.
     fn grow(&mut self) -> (usize, usize) {
         let old = self.entries.len();
         let new = ((old as f64 * GROWTH) as usize).max(old + CAPACITY_MIN);
@@ -242,8 +239,8 @@ impl<F: Stored> Shard<F> {
         ((new - old) * bytes, old * bytes)
     }
 
-    /// Numbers the new states from `first` on, in the order of their fingerprints. Returns the number
-    /// of each in the order in which they came, and their parents in the order of their numbers.
+    /// Numbers the new states from `first`, in fingerprint order. Returns their numbers in
+    /// insertion order, and their parents in the order of the new numbers.
     fn settle(&self, first: usize) -> (Vec<Number>, Vec<Number>) {
         let fresh = std::mem::take(&mut self.filling().fresh);
         let mut order: Vec<(F, u32)> = fresh.into_iter().zip(0..).collect();
@@ -260,7 +257,7 @@ impl<F: Stored> Shard<F> {
         (numbers, parents)
     }
 
-    /// Gives back what the table has free. Returns how many bytes are left.
+    /// Frees the vacant slots. Returns the bytes still allocated.
     fn pack(&mut self) -> usize {
         let entries = std::mem::take(&mut self.entries).into_iter();
         let entries = entries.map(|e| (F::read(&e.fingerprint), e.number.into_inner()));
@@ -291,7 +288,7 @@ impl<F: Stored> Shard<F> {
 /// The result of a visit.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
-    /// The state's number, provisional if it is of the level that is being generated.
+    /// The state's number, which is provisional if the state is new on the current level.
     pub number: Number,
     /// Whether the state was never visited before.
     pub is_new: bool,
@@ -300,12 +297,12 @@ pub struct Visit {
 /// The final numbers of a level's new states.
 pub struct Level {
     numbers: Vec<Vec<Number>>,
-    /// Where each is reached from, in the order of their numbers.
+    /// The parent of each new state, ordered by state number.
     pub parents: Vec<Vec<Number>>,
 }
 
 impl Level {
-    /// The number of a state that had this one while the level was generated.
+    /// Maps a provisional number to the final one. A final number is returned unchanged.
     #[inline]
     pub fn number(&self, number: Number) -> Number {
         if number & PROVISIONAL == 0 {
@@ -316,10 +313,10 @@ impl Level {
     }
 }
 
-/// The states that were visited, known by so many bits: a table for either number.
+/// The set of visited states, with 64-bit or 128-bit fingerprints.
 pub struct Visited(Bits<Table<u64>, Table<u128>>);
 
-/// Visits states. Nothing grows while there is another.
+/// A handle for inserting states. The table cannot grow while another visitor holds its lock.
 pub struct Visitor<'a>(Bits<TableVisitor<'a, u64>, TableVisitor<'a, u128>>);
 
 enum Bits<T64, T128> {
@@ -327,7 +324,7 @@ enum Bits<T64, T128> {
     Bits128(T128),
 }
 
-/// The same of either table.
+/// Evaluates an expression on the table, whichever fingerprint width it has.
 macro_rules! of_either {
     ($bits:expr, $fingerprint:ident: $known:expr, |$table:ident| $does:expr) => {
         match $bits {
@@ -350,7 +347,7 @@ macro_rules! of_either {
 }
 
 impl Visited {
-    /// No states, each of which is known by so many bits.
+    /// Creates an empty set with the given fingerprint width.
     pub fn new(bits: FingerprintBits) -> Self {
         Self(match bits {
             FingerprintBits::Bits64 => Bits::Bits64(Table::new()),
@@ -358,7 +355,7 @@ impl Visited {
         })
     }
 
-    /// Begins to visit.
+    /// Returns a handle for inserting states.
     pub fn visitor(&self) -> Visitor<'_> {
         Visitor(match &self.0 {
             Bits::Bits64(table) => Bits::Bits64(table.visitor()),
@@ -371,8 +368,7 @@ impl Visited {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
 
-    /// Gives back what the table has free, when no more states are visited. Returns how many bytes
-    /// are left.
+    /// Frees the vacant slots after the last visit. Returns the bytes still allocated.
     pub fn pack(&self) -> usize {
         of_either!(&self.0, |table| table.pack())
     }
@@ -382,7 +378,7 @@ impl Visited {
         of_either!(&self.0, |table| table.settle(first, threads))
     }
 
-    /// How many bytes the table has taken at most.
+    /// The peak size of the table in bytes.
     pub fn bytes_peak(&self) -> usize {
         of_either!(&self.0, |table| table.bytes_peak())
     }
@@ -399,15 +395,15 @@ impl Visitor<'_> {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.contains(stored))
     }
 
-    /// Notes that a state is reached from a parent on the level before. Of the parents on that
-    /// level the one with the smallest number is kept.
+    /// Records that a state is reached from `parent`, which is on the previous level. If the state
+    /// has several parents there, the lowest-numbered one is kept.
     #[inline]
     pub fn visit(&mut self, fingerprint: Fingerprint, parent: Number) -> Visit {
         of_either!(&mut self.0, stored: fingerprint, |visitor| visitor.visit(stored, parent))
     }
 }
 
-/// A concurrent table of visits, which stores so many bits of fingerprints.
+/// A concurrent hash table of visited states, keyed by fingerprints of type `F`.
 struct Table<F: Stored> {
     /// Locked for writing only while a shard grows.
     shards: RwLock<Vec<Shard<F>>>,
@@ -415,7 +411,6 @@ struct Table<F: Stored> {
     bytes_peak: AtomicUsize,
 }
 
-/// Visits states of a table.
 struct TableVisitor<'a, F: Stored> {
     table: &'a Table<F>,
     shards: Option<RwLockReadGuard<'a, Vec<Shard<F>>>>,
@@ -493,7 +488,7 @@ impl<F: Stored> Table<F> {
         if shards[index].free() > 0 {
             return;
         }
-        // Fingerprints are uniform: where one part is full, most are soon.
+        // Fingerprints are uniform, so when one shard is full, most others are nearly full.
         for shard in &mut *shards {
             if shard.free() > shard.room / FREE_PART {
                 continue;

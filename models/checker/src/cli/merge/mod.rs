@@ -50,7 +50,7 @@ fn escaped(text: &str) -> String {
 struct Merged {
     /// The first shard's header.
     header: Header,
-    /// In the order of the unsharded run.
+    /// The searches, in the order of the unsharded run.
     searches: Vec<Search>,
     outcome: Outcome,
 }
@@ -62,7 +62,7 @@ impl Merged {
         (shards.iter()).try_for_each(|other| require_same_run(&shards[0], other))?;
         require_each_once(&shards)?;
         let header = shards[0].header.clone();
-        // The sort is stable, so it reverses the dealing.
+        // The stable sort undoes the round-robin assignment to shards.
         let rounds = (shards.into_iter()).flat_map(|shard| shard.searches.into_iter().enumerate());
         let searches = rounds.sorted_by_key(|(round, _)| *round);
         let mut searches = searches.map(|(_, search)| search).collect_vec();

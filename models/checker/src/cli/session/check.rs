@@ -25,7 +25,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{AddedTable, Engine, Outcome};
 use crate::search::{Listener, Settings};
 
-/// The most instances that are searched at a time. Each needs its own memory.
+/// The maximum number of instances that are searched at a time. Each needs its own memory.
 const LANES_MAX: usize = 4;
 
 impl Session<'_> {
@@ -209,8 +209,8 @@ impl Session<'_> {
         tables
     }
 
-    /// Checks instances, and logs each verdict at once. It prints their JSON in order. After each,
-    /// `so_far` receives all reports up to it.
+    /// Checks instances, logs each verdict immediately, and prints the JSON reports in order. After
+    /// each instance, `so_far` receives all reports up to that one.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
@@ -243,7 +243,7 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // There the limit is for the cells.
+                // With `--deep`, the state limit applies only to the cells.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);
@@ -283,8 +283,8 @@ impl Session<'_> {
     }
 }
 
-/// Checks an instance. If its depth keeps growing while its frontier does not, this shows what grows.
-/// The model may still be finite, so the search then begins again, unless it has found a bug.
+/// Checks an instance, and prints a diagnosis if the depth keeps growing but the frontier does not.
+/// The model may still be finite, so the search then restarts, unless it has found a bug.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
     engine: Engine,

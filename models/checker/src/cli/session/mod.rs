@@ -51,7 +51,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Ends a run of several searches after Ctrl-C. A shard's report stays without its end, so that
+    /// Ends a run of several searches after Ctrl-C. A shard's report gets no closing line, so that
     /// `merge` refuses it.
     pub fn interrupted(&self) -> Outcome {
         self.remark(&interrupt::sentence());
@@ -70,8 +70,8 @@ impl<'a> Session<'a> {
         Part::begin(self.line, self.matches, work, total)
     }
 
-    /// Counts a search that has ended, and decides whether the run ends with it. `is_fatal` says
-    /// whether it does so with `--fail-fast`.
+    /// Counts a finished search, and returns whether the run must stop. `is_fatal` says whether
+    /// this result stops the run under `--fail-fast`.
     pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
         interrupt::is_set() || self.fails_fast && is_fatal

@@ -13,9 +13,9 @@ const FIELDS_MAX: usize = 100;
 #[derive(Debug, Default)]
 pub struct Request {
     pub method: String,
-    /// It begins with a slash, or is the `*` of `OPTIONS`.
+    /// The path, which begins with a slash or is the `*` of `OPTIONS`.
     pub path: String,
-    /// Without the question mark.
+    /// The query, without the question mark.
     pub query: String,
     /// If the target has an authority, `Host` is that authority.
     pub headers: Vec<(String, String)>,

@@ -1,8 +1,8 @@
-//! Stateright's own Explorer, behind this one's address.
+//! Stateright's own Explorer, proxied through Quorate's server.
 //!
 //! Stateright serves the page and steps the model. It gets no properties, because its search cannot
-//! decide liveness, its runs are not shortest, and it rebuilds them for each request. Quorate's search
-//! supplies the verdicts instead.
+//! decide liveness, its runs are not shortest, and it rebuilds them for each request. Quorate's
+//! search supplies the verdicts instead.
 
 use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -24,13 +24,13 @@ mod verdicts;
 use narrated::Narrated;
 use verdicts::Verdicts;
 
-/// It is appended to Stateright's script.
+/// The code that is appended to Stateright's script.
 const SCRIPT: &str = include_str!("../page/stateright.js");
 /// The number of ports that are tried, if other programs take them before Stateright does.
 const TRIES_MAX: usize = 8;
-/// Between two looks whether Stateright answers.
+/// The polling interval while Stateright's server starts.
 const PAUSE: Duration = Duration::from_millis(5);
-/// The longest answer that is passed on, in bytes: one has a diagram for each possible step.
+/// The size limit of a proxied response, in bytes. A response has a diagram per enabled step.
 const ANSWER_MAX: u64 = 256 << 20;
 
 /// Stateright's Explorer of a model, on a port that only this machine reaches.
@@ -62,7 +62,8 @@ pub struct Answered {
 }
 
 impl StaterightPage {
-    /// Stateright opens its socket itself, so another program may take the port first: then another port is tried.
+    /// Starts the server. Stateright binds its own socket, so this retries with a new port if
+    /// another program takes the port first.
     pub(super) fn serve(exhibit: &Exhibit, limits: Limits) -> Result<Self, ServeError> {
         for _ in 0..TRIES_MAX {
             let free =
@@ -75,7 +76,7 @@ impl StaterightPage {
             while !server.is_finished() {
                 if TcpStream::connect(address).is_ok() {
                     let client = ureq::Agent::config_builder().http_status_as_error(false);
-                    // The address is on this machine, so a proxy from the environment must not apply.
+                    // The address is local, so ignore any proxy set in the environment.
                     let client = client.proxy(None).build().into();
                     return Ok(StaterightPage {
                         address,
@@ -92,7 +93,7 @@ impl StaterightPage {
         Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
     }
 
-    /// Starts the search, unless it has begun. That of a mutant ends when `target` is decided.
+    /// Starts the search once. For a mutant, the search ends when `target` is decided.
     pub(super) fn begin(&self, target: Option<&str>) {
         self.has_begun.call_once(|| {
             let claims = self.searches.exhibit.claims();
@@ -126,7 +127,7 @@ impl StaterightPage {
             search: self.searches.view(),
             titles,
         };
-        // `/.step/RUN/N` is step N of `/.states/RUN`. Each of the others has a whole diagram too.
+        // `/.step/RUN/N` returns only step N of `/.states/RUN`, to omit the other steps' diagrams.
         let single = path
             .strip_prefix("/.step/")
             .and_then(|it| it.rsplit_once('/'));

@@ -51,7 +51,7 @@ fn line(fact: &Fact) -> String {
 
 impl Model for Narrated {
     type State = ErasedState;
-    /// With the state in which it is enabled, which its words need.
+    /// An action with its source state, which is needed to describe the action.
     type Action = (ErasedState, ErasedAction);
 
     fn init_states(&self) -> Vec<ErasedState> {

@@ -147,8 +147,8 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Marks the step after `before` if the cycle of a counterexample starts or ends with its state,
-    /// or if it misses a deadline.
+    /// Marks the step after `before` if its state starts or ends the cycle of a counterexample, or
+    /// if the step misses a deadline.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();

@@ -12,7 +12,7 @@ const HEADER: &str = "\
 const LARGER: &str = "needs a larger size";
 const APART: &str = "cannot occur together";
 const NOT_FOUND: &str = "the search gave up";
-/// Earlier generators wrote this for both, so it proves nothing.
+/// Older generators wrote this label for both `apart` and `not_found`, so it proves nothing.
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
@@ -83,13 +83,13 @@ impl Array {
         text
     }
 
-    /// Whether the features of a part of a combination cannot occur together.
+    /// Whether the combination contains a cell whose features cannot occur together.
     pub fn is_apart(&self, combination: Combination) -> bool {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// The combination at the largest size that a part of it needs. `None` if the features of a
-    /// part were never found together.
+    /// The combination at the largest size that any of its cells needs. `None` if the features of
+    /// one of its cells were never found together.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

@@ -10,7 +10,7 @@ pub struct Combination {
     pub is_live: bool,
     /// 0 for the base, and otherwise the number of the size.
     pub size: usize,
-    /// Whether it has the bounds of `--deep`.
+    /// Whether the bounds of `--deep` apply.
     pub is_deep: bool,
 }
 
@@ -29,14 +29,14 @@ impl Combination {
         self
     }
 
-    /// Whether it has the other's fault and all its features. Liveness includes safety.
+    /// Whether `self` has the fault and all the features of `other`. Liveness includes safety.
     pub fn covers(self, other: Self) -> bool {
         self.features & other.features == other.features
             && self.fault == other.fault
             && self.is_live >= other.is_live
     }
 
-    /// Whether it is the other combination with more features, or none.
+    /// Whether `self` is `other` with zero or more additional features.
     pub fn extends(self, other: Self) -> bool {
         self.covers(other) && self.is_live == other.is_live
     }

@@ -18,12 +18,12 @@ type Flags = BTreeMap<&'static str, Vec<&'static str>>;
 pub struct Item {
     pub name: &'static str,
     flags: Flags,
-    /// The steps that show it.
+    /// The evidence that a run uses this item.
     signs: Vec<Sign>,
 }
 
 impl Item {
-    /// Whether these flags include all of its own.
+    /// Whether `given` includes all of this item's flags.
     pub fn is_in(&self, given: &str) -> bool {
         let given = given.split_whitespace().tuple_windows().collect_vec();
         let mut own = self.flags.iter();
@@ -44,7 +44,7 @@ pub struct Declaration {
     pub searches: Vec<(&'static str, Search)>,
     /// The search of the generated instances, if it is not the full one.
     pub generated_search: Option<Search>,
-    /// The most states of one instance of the default run.
+    /// The state limit for one instance of the default run.
     pub instance_states_max: usize,
     /// The generator stops adding optional instances to a column at this number of states.
     pub column_states_max: usize,
@@ -169,7 +169,7 @@ impl Declaration {
         features.chain(combination.fault.map(|at| &self.faults[at]))
     }
 
-    /// What a run must show for the combination to occur.
+    /// The signs that a run must show to exercise the combination.
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)
@@ -291,8 +291,8 @@ fn flags(text: &'static str) -> Result<Flags, String> {
     Ok(flags)
 }
 
-/// Adds flags. Of two numbers the larger one stays, and otherwise the new value. Returns the flags
-/// that lost a value which is not a number.
+/// Merges `added` into `flags`. A numeric flag keeps the larger value, and any other flag takes the
+/// new value. Returns the non-numeric flags that were overwritten.
 fn raise(flags: &mut Flags, added: &Flags) -> Vec<&'static str> {
     let number = |values: &[&str]| values.first()?.parse::<u64>().ok();
     let mut conflicts = Vec::new();

@@ -23,7 +23,7 @@ const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 /// If a required cell alone exceeds the limit, its instance may exceed it by this factor.
 const REQUIRED_FACTOR: usize = 3;
 
-/// The search for a feature that makes a cell suitable gives up after so many large instances.
+/// The search for an extra feature that a cell needs gives up after this many oversized instances.
 const TOO_LARGE_MAX: usize = 1;
 
 /// Extends an array. Its instances stay, and the new ones get the next numbers. The cells that it
@@ -31,7 +31,7 @@ const TOO_LARGE_MAX: usize = 1;
 ///
 /// # Errors
 ///
-/// With the name of a combination that violates a guarantee.
+/// Returns the name of a combination that violates a guarantee.
 pub fn generate(
     matrix: &Matrix<'_>,
     threads: usize,
@@ -105,10 +105,10 @@ fn with_fault(
 
 /// The result of searching a candidate for the array.
 enum Trial {
-    /// It has so many states.
+    /// The candidate is within the limit, and has this many states.
     Fits(usize),
     TooLarge,
-    /// It is invalid, a property stays undecided, or its features do not occur together.
+    /// The candidate is invalid, leaves a property undecided, or never uses its features together.
     Unsuitable,
 }
 
@@ -158,7 +158,7 @@ impl Column<'_> {
         true
     }
 
-    /// Adds instances until the required cells are covered and the column has used its states.
+    /// Adds instances until the required cells are covered and the column's state budget is spent.
     fn cover(&mut self, mut cells: Vec<Combination>) -> Result<(), String> {
         let declaration = self.given.declaration;
         let mut states = 0;

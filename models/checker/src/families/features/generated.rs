@@ -16,7 +16,7 @@ use crate::search::together::Sign;
 /// The name of the property that every generated instance has.
 pub const TOGETHER: &str = "the features and the fault occur together in one run";
 
-/// The most states that the search for such a run visits.
+/// The state limit of the search for a run in which the features occur together.
 pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
 
 /// The instance of a combination.
@@ -182,7 +182,7 @@ impl Generated {
         let mut report = model.report(named, engine, &settings);
         // A liveness property whose trigger never occurs says nothing about this combination.
         report.check.properties.retain(|property| !property.vacuous);
-        // Symmetry skips only liveness, and is used only where that is not asked for.
+        // Symmetry skips only liveness properties, which this combination does not request.
         if engine == Engine::Quorate && !self.is_live {
             report.check.unchecked.clear();
         }

@@ -14,11 +14,11 @@ const NOT_FOUND: &str = "the search gave up before it found a run in which they 
 
 /// The run that checks a cell.
 pub enum Coverage {
-    /// This instance of the default run, and `--deep`.
+    /// The named instance of the default run checks the cell, and so does `--deep`.
     Default(&'static str),
-    /// Only `--deep`.
+    /// Only `--deep` checks the cell.
     Deep,
-    /// No run, for this reason.
+    /// No run checks the cell, for the given reason.
     Empty(String),
 }
 

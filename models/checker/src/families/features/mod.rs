@@ -48,8 +48,8 @@ pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
         .collect()
 }
 
-/// The declared features that a written instance of the default run switches on, but that no run of
-/// it was found to exercise within so many states. Each comes with the name of its instance.
+/// The features that a written default instance enables, but that no run exercises in a search of
+/// `states_max` states. Each feature is paired with the name of its instance.
 pub fn unexercised(entry: &dyn Entry, states_max: usize) -> Vec<(&'static str, &'static str)> {
     let (declaration, array) = &declared(entry);
     let is_written = |name| array.rows.iter().all(|row| row.name != name);

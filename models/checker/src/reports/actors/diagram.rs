@@ -77,7 +77,7 @@ impl Builder<'_> {
         id < self.sequence.lanes.len()
     }
 
-    /// The lane beside which a message's text stands: the sender's, if the sender is an actor.
+    /// The lane that shows a message's text. This is the sender's lane if the sender is an actor.
     fn lane_of(&self, envelope: &Envelope) -> usize {
         let mut ends = [envelope.from, envelope.to].into_iter();
         ends.find(|id| self.has_lane(*id)).unwrap_or(0)

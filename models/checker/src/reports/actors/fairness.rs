@@ -167,7 +167,7 @@ fn choice(action: &dyn Debug) -> Option<u64> {
     }
 }
 
-/// The result of a probe, or false if the model panics. The search meets the same panic, and reports
+/// The result of a probe, or false if the model panics. The search hits the same panic, and reports
 /// it with a run.
 fn probed(probe: impl FnOnce() -> bool) -> bool {
     catch_unwind(AssertUnwindSafe(probe)).unwrap_or(false)

@@ -20,8 +20,7 @@ pub use fairness::Actors;
 pub use recording::Recording;
 pub use view::{ActorView, is_fault};
 
-/// Whether a model has the states and actions of an `ActorModel`. A wrapper around one may have
-/// too.
+/// Whether a model has the state and action types of an `ActorModel`, as a wrapper also may.
 pub fn is_actor_model<M: Model>() -> bool {
     is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
 }

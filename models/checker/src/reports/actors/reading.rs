@@ -1,7 +1,7 @@
 //! Reads the states and actions of an `ActorModel` from their `{:#?}` output.
 //!
-//! That format indents every line of a nested value. The reader finds the parts by their indentation,
-//! so brackets and quotation marks in an actor's own `Debug` output cannot confuse it.
+//! That format indents every line of a nested value. The reader finds the parts by indentation, so
+//! brackets and quotation marks in an actor's own `Debug` output cannot confuse it.
 
 use std::fmt::{self, Debug, Display};
 use std::time::Duration;
@@ -83,8 +83,8 @@ pub enum Network {
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
-    /// If the timers have durations and the system has stabilised: each timer with its earliest and
-    /// its latest time.
+    /// The earliest and latest expiry time of each timer. Empty unless the timers have durations
+    /// and the system has stabilised.
     pub expiries: Vec<(Text, [Duration; 2])>,
     /// The pending random choices, each with its key and its options.
     pub choices: Vec<Text>,
@@ -209,7 +209,7 @@ impl State {
     }
 }
 
-/// The `{:#?}` output of a value, without the line breaks that custom `Debug` implementations write.
+/// The `{:#?}` output of a value, without the line breaks from custom `Debug` implementations.
 ///
 /// The `{:?}` output has only those line breaks. They stay if the two outputs differ in more than
 /// their layout.
@@ -341,7 +341,7 @@ fn link(entry: &str) -> Vec<Envelope> {
 pub(super) struct Reader<M: Model> {
     pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,
-    /// The time of an action from stabilisation, if time passes in it.
+    /// The time of an action, measured from stabilisation. `None` if the action takes no time.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
 }
@@ -350,7 +350,7 @@ pub(super) struct Reader<M: Model> {
 pub(super) struct ReadRun {
     pub initial: State,
     pub steps: Vec<(Action, State)>,
-    /// By step.
+    /// The time of each step.
     pub times: Vec<Option<Duration>>,
     pub cycle: Option<usize>,
 }

@@ -90,7 +90,7 @@ impl Recording {
         self.view().describe(self, &run)
     }
 
-    /// The end of each run shows a property with its title.
+    /// Builds an exhibit with one property per run. The run's last state is the property's witness.
     pub fn exhibit(self) -> Exhibit {
         let properties = self.runs.iter().enumerate().map(|(index, it)| {
             let last = (index, it.moments.len() - 1);

@@ -293,7 +293,7 @@ impl Narrator {
     }
 }
 
-/// The names of so many actors, from the labels `{id} {name}` of Stateright's diagram. A name that
+/// The names of `count` actors, from the labels `{id} {name}` of Stateright's diagram. A name that
 /// several actors share gets the id appended.
 fn own_names(svg: &str, count: usize) -> Vec<String> {
     let labels = svg.split("class='svg-actor-label'>").skip(1);

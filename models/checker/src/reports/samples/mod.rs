@@ -11,15 +11,15 @@ use crate::search::actors::{Beginning, meets};
 
 mod plot;
 
-/// The result of [`ModelCheck::sample`](crate::ModelCheck::sample). It is evidence, and no proof.
+/// The result of [`ModelCheck::sample`](crate::ModelCheck::sample). It is evidence, not proof.
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct SampleReport {
-    /// The runs for each liveness property and each beginning.
+    /// The number of runs per liveness property and starting condition.
     pub runs: u32,
-    /// The seed of the first of them.
+    /// The seed of the first run.
     pub seed: u64,
-    /// The least and the longest one-way delay.
+    /// The minimum and maximum one-way delay.
     pub delay_milliseconds: [f64; 2],
     /// The duration of the sampling.
     pub seconds: f64,
@@ -27,7 +27,7 @@ pub struct SampleReport {
     pub stopped: Option<String>,
     /// The message and the seed, if the model has panicked.
     pub panic: Option<String>,
-    /// One for each liveness property and each beginning.
+    /// One distribution per liveness property and starting condition.
     pub distributions: Vec<Distribution>,
     /// The invariants and the witnesses.
     pub observations: Vec<Observation>,
@@ -43,17 +43,18 @@ pub struct SampleReport {
 pub struct Observation {
     /// The property's name.
     pub property: &'static str,
-    /// Whether it asks for an example.
+    /// Whether this is a reachability property.
     pub is_witness: bool,
-    /// Whether it is expected to hold.
+    /// Whether the property is expected to hold.
     pub expected: bool,
-    /// The seed of the first run that has done so.
+    /// The seed of the first run that violated the invariant or reached the witness.
     pub seed: Option<u64>,
-    /// That run, if it is unexpected.
+    /// The run with that seed, if its result is unexpected.
     pub counterexample: Option<RunReport>,
 }
 
-/// The times to a goal. A stuck run counts as the longest, and a time that it reaches is `None`.
+/// The distribution of the time to reach a goal. Stuck runs sort last, and a statistic that depends
+/// on a stuck run is `None`.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Distribution {
@@ -63,9 +64,9 @@ pub struct Distribution {
     pub from: Beginning,
     /// The number of actors that are down.
     pub down: usize,
-    /// The runs in which the goal was false at some time. No others count.
+    /// The number of runs in which the goal was ever false. Other runs are ignored.
     pub runs: usize,
-    /// Those that did not reach it within the horizon.
+    /// The number of runs that did not reach the goal within the horizon.
     pub stuck: usize,
     /// The mean.
     #[serde(serialize_with = "in_milliseconds")]
@@ -79,19 +80,19 @@ pub struct Distribution {
     /// The longest time.
     #[serde(serialize_with = "in_milliseconds")]
     pub max: Option<Duration>,
-    /// The share of runs that must end `within` a time, if one is demanded.
+    /// The percentage of runs that must meet the deadline `within`, if there is one.
     pub percent: Option<f64>,
-    /// That time.
+    /// The deadline for `percent` of the runs.
     #[serde(serialize_with = "in_milliseconds")]
     pub within: Option<Duration>,
-    /// Whether the demand is met, with 95% confidence. `None` if the runs are too few to tell.
+    /// Whether the deadline is met, with 95% confidence. `None` if there are too few runs to tell.
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,
-    /// That run, if it is the property's slowest of all. A long one has only its first steps.
+    /// The slowest run, unless the property has a slower one elsewhere. A long run is truncated.
     #[serde(skip)]
     pub slowest: Option<RunReport>,
-    /// Sorted. A stuck run has [`Duration::MAX`].
+    /// The times in ascending order. A stuck run has [`Duration::MAX`].
     #[serde(skip)]
     pub(crate) times: Vec<Duration>,
 }
@@ -133,7 +134,7 @@ impl Distribution {
         }
     }
 
-    /// Without a demand, a stuck run leaves the result undecided.
+    /// The overall result. If no quantile is required, a stuck run leaves it undecided.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
             Some(true) => Outcome::AsExpected,
@@ -143,7 +144,7 @@ impl Distribution {
         }
     }
 
-    /// Such as "99% within 2,000 ms".
+    /// The required quantile as text, such as "99% within 2,000 ms".
     pub fn demand(&self) -> Option<String> {
         Some(format!(
             "{}% within {}",
@@ -158,8 +159,8 @@ impl Distribution {
 }
 
 impl SampleReport {
-    /// A violated invariant, a panic and a missed quantile are unexpected. A witness that no run has
-    /// reached is not.
+    /// The overall result. A violated invariant, a panic or a missed quantile is unexpected, but an
+    /// unreached witness is not.
     pub fn outcome(&self) -> Outcome {
         let is_empty = self.distributions.is_empty() && self.observations.is_empty();
         let own = match self.panic.is_some()

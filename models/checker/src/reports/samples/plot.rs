@@ -1,4 +1,4 @@
-//! Plots the share of runs that still wait for their goal. Its scale is logarithmic, to show the tail.
+//! Plots the fraction of runs that have not reached their goal, on a log scale to show the tail.
 
 use std::time::Duration;
 

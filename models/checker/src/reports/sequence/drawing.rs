@@ -1,7 +1,7 @@
-//! A [`Sequence`] on a plane.
+//! Lays out a [`Sequence`] and draws it as SVG.
 //!
-//! Lanes share the width, and each beat has lines of its own: so texts never meet, however many lanes there are. Text stands on that
-//! side of its lane where there is more room, and goes on in the next line where that is not enough. Arrows pass behind it.
+//! Lanes share the width. Each beat has its own rows, so texts never overlap. Text goes on the side
+//! of its lane that has more space, and wraps if necessary. Arrows pass behind the text.
 
 use crate::reports::shown::Colours;
 use crate::reports::svg::Svg;
@@ -11,28 +11,27 @@ use super::{Beat, End, Flight, Line, LineKind, Mark, Sequence, TurningPoint};
 
 type Point = (i32, i32);
 
-/// Between lines of text.
+/// The line height. Lengths are in pixels.
 const LINE: i32 = 15;
-/// Above a beat's first line and below its last.
+/// The padding above a beat's first line and below its last.
 const MARGIN: i32 = 10;
-/// Between beats: the room in which arrows go down.
+/// The vertical gap between beats, in which arrows descend.
 const GAP: i32 = 14;
-/// The application's lane.
+/// The x coordinate of the application's lane.
 const APPLICATION: i32 = 66;
-/// The first lane is at least so far from the application's.
+/// The minimum distance from the application's lane to the first process lane.
 const FIRST: i32 = 50;
-/// At both sides of the diagram.
+/// The left and right margin.
 const SIDE: i32 = 12;
-/// Between a lane and its text.
+/// The gap between a lane and its text.
 const INDENT: i32 = 14;
-/// Between a lane and its text where a small shape comes first.
+/// The gap between a lane and text that follows an icon.
 const INDENT_SHAPE: i32 = 28;
-/// The least width of a diagram.
 const WIDTH_MIN: i32 = 320;
-/// The least room for a line of text, in characters.
+/// The minimum width of a line of text, in characters.
 const CHARACTERS_MIN: usize = 12;
 
-/// The width of a character, in tenths of a pixel: all are equally wide.
+/// The width of a monospace character, in tenths of a pixel.
 const CHARACTER: i32 = 67;
 
 /// The width of a text, in pixels.
@@ -40,7 +39,7 @@ fn width(text: &str) -> i32 {
     i32::try_from(text.chars().count()).expect("a short text") * CHARACTER / 10
 }
 
-/// The text in lines of at most so many characters, at spaces if possible.
+/// Wraps text to `characters_max` characters per line, at spaces if possible.
 fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     let mut length = 0;
@@ -69,26 +68,26 @@ fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
         .collect()
 }
 
-/// The place of a beat.
+/// The vertical extent of a beat.
 #[derive(Clone, Copy)]
 struct Band {
-    /// Where arrows arrive.
+    /// The y coordinate at which arrows arrive.
     top: i32,
-    /// Where the first line of text is.
+    /// The y coordinate of the first line of text.
     first: i32,
-    /// Where arrows leave.
+    /// The y coordinate at which arrows leave.
     bottom: i32,
 }
 
-/// A line of text with its place. A long one has several.
+/// A positioned line of text, which may be wrapped into several rows.
 struct Placed<'a> {
     line: &'a Line,
     texts: Vec<String>,
-    /// Where the first begins, or ends if it is on the left.
+    /// The start of the first row, or its end if the text is left of the lane.
     at: Point,
 }
 
-/// The places of lanes and beats.
+/// The positions of lanes and beats.
 struct Layout<'a> {
     lanes: Vec<i32>,
     bands: Vec<Band>,
@@ -121,7 +120,7 @@ impl<'a> Layout<'a> {
             top: 0,
             bottom: 0,
         };
-        // Names that would meet stand below each other.
+        // Names that would overlap are staggered vertically.
         let levels = (widest + apart - 1) / apart.max(1);
         layout.top = 26 + levels.max(1) * LINE;
         let mut top = layout.top + MARGIN;
@@ -164,7 +163,7 @@ impl<'a> Layout<'a> {
         self.lanes[lane] > (self.width + APPLICATION) / 2
     }
 
-    /// Where the text of a lane begins, or ends if it is on the left, and how many characters it has room for.
+    /// The x coordinate at which a lane's text is anchored, and the available width in characters.
     fn room(&self, lane: usize, indent: i32) -> (i32, usize) {
         let (x, room) = match self.is_left(lane) {
             true => (
@@ -180,7 +179,7 @@ impl<'a> Layout<'a> {
         (x, characters.max(CHARACTERS_MIN))
     }
 
-    /// In the gap beside `to`, on the side of `from`.
+    /// An x coordinate in the gap next to lane `to`, on the side that faces lane `from`.
     fn beside(&self, from: usize, to: usize) -> i32 {
         let neighbour = match from.cmp(&to) {
             std::cmp::Ordering::Less => self.lanes[to - 1],
@@ -191,7 +190,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// Between a lane and its text.
+/// The gap between a lane and a line of this kind.
 fn indent(kind: LineKind) -> i32 {
     match kind {
         LineKind::Heading(_) => INDENT,
@@ -262,7 +261,7 @@ impl Sequence {
     }
 }
 
-/// The ground of a beat, which says of which step it is.
+/// Draws a beat's background, which identifies its step.
 fn draw_ground(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, band: Band) {
     svg.leaf(
         "rect",
@@ -298,7 +297,7 @@ fn draw_beat(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, number: usize) {
     }
 }
 
-/// The cause of a process's acting, on its lane.
+/// Draws the symbol for the event that caused a process to act.
 fn draw_mark(svg: &mut Svg, at: Point, band: Band, mark: Mark) {
     let (x, _) = at;
     if mark != Mark::Crash {
@@ -352,7 +351,7 @@ fn draw_turning_point(
     }
 }
 
-/// A message's way. Into the own lane it goes in an arc.
+/// Draws a message's arrow. A message to the sender itself is drawn as an arc.
 fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
     let start = (layout.lanes[flight.from], layout.bands[flight.sent].bottom);
     let (class, end) = match flight.end {
@@ -388,7 +387,7 @@ fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
     svg.close("g");
 }
 
-/// A line of text beside a lane, behind the small shape that says what it is.
+/// Draws a line of text beside a lane, after the icon for its kind.
 fn draw_line(svg: &mut Svg, lane: i32, is_left: bool, placed: &Placed<'_>) {
     let Placed { line, texts, at } = placed;
     let side = if is_left { -1 } else { 1 };
@@ -453,7 +452,7 @@ fn held_back(svg: &mut Svg, (x, y): Point) {
     );
 }
 
-/// The classes of an output: decisions have the colours that everyone expects.
+/// The CSS classes of an output. Commit and abort decisions get their conventional colours.
 fn told(text: &str) -> (&'static str, &'static str) {
     if text.contains("Commit") {
         ("quorate-commit", "quorate-commit-text")
@@ -464,12 +463,12 @@ fn told(text: &str) -> (&'static str, &'static str) {
     }
 }
 
-/// Draws something at a place.
+/// Draws an icon at a point.
 type Shape = fn(&mut Svg, Point);
-/// An entry of the legend: where, its text, its shape.
+/// The position, text and icon of a legend entry.
 type Entry = (Point, &'static str, Shape);
 
-/// Places the legend, as wide as the diagram. Returns the diagram's height with it, too.
+/// Lays out the legend across the diagram. Also returns the total height, including the legend.
 fn legend(layout: &Layout<'_>, has_application: bool) -> (Vec<Entry>, i32) {
     let entries: [(&str, Shape); 11] = [
         ("message", |svg, (x, y)| {

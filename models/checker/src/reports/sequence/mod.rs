@@ -26,14 +26,14 @@ pub struct Sequence {
 pub struct Beat {
     /// The number of the step that it belongs to. The start is 0.
     pub step: usize,
-    /// Whether it is the step's first.
+    /// Whether this is the first beat of its step.
     pub is_first: bool,
     /// The process's lane; `None` if no process acts.
     pub lane: Option<usize>,
     /// The event that caused the process to act.
     pub mark: Option<Mark>,
     pub lines: Vec<Line>,
-    /// The turning point, if it is one.
+    /// The turning point that this beat marks, if any.
     pub turning_point: Option<TurningPoint>,
 }
 
@@ -102,14 +102,14 @@ pub struct Flight {
     pub text: String,
 }
 
-/// What finally happened to a message.
+/// The fate of a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum End {
-    /// It was received in this beat.
+    /// The message was received in this beat.
     Delivered(usize),
     /// The network or the sender's crash lost the message in this beat.
     Lost(usize),
-    /// It was lost when it was sent.
+    /// The message was lost as it was sent.
     LostAtOnce,
     /// The model discarded the message, because it can no longer have an effect.
     Spent,

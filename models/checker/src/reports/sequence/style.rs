@@ -1,8 +1,8 @@
-//! How the shapes of a diagram look, on a dark ground and on a light one.
+//! The style sheet of a diagram, for dark and light backgrounds.
 
 use crate::reports::shown::Colours;
 
-/// The names of colours, with their values on a dark ground and on a light one.
+/// Each colour's name, its value on a dark background, and its value on a light background.
 const COLOURS: [(&str, &str, &str); 14] = [
     ("$paper", "#142b46", "#ffffff"),
     ("$ink", "#e7ecef", "#1b2733"),
@@ -20,8 +20,8 @@ const COLOURS: [(&str, &str, &str); 14] = [
     ("$told", "#fff9d1", "#5c4a00"),
 ];
 
-/// Classes begin with `quorate-`, for a page has its own. The first rule is for Stateright's: without it a wide diagram does not
-/// scroll, but goes below everything else.
+/// The prefix `quorate-` avoids clashes with the page's classes. The first rule makes a wide
+/// diagram scroll on Stateright's page, instead of moving below the other content.
 const STYLE: &str = "
 .main-flex-right { min-width: 0; }
 .quorate-diagram { font: 11px 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace; background: $paper; }

@@ -191,7 +191,6 @@ impl Fact {
     }
 }
 
-/// In a line of text.
 impl Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, value, .. } = self;

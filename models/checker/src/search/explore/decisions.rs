@@ -1,4 +1,4 @@
-//! Claims about fair runs, decided on the graph that a search has kept.
+//! Decides liveness properties on the state graph that a search has recorded.
 
 use std::collections::HashMap;
 use std::panic::resume_unwind;
@@ -14,35 +14,35 @@ use crate::search::segmented::BitSet;
 use crate::search::stepper::Plane;
 use crate::search::visited::Number;
 
-/// An interrupted search with more states than this leaves liveness undecided, so that it ends soon.
+/// An interrupted search with more states than this skips liveness, so that it ends quickly.
 const INTERRUPTED_STATES_MAX: usize = 50_000;
 
-/// The results of a search, by the numbers of states.
+/// The results of a search, with states identified by number.
 pub(super) struct Searched {
     pub explored: Explored,
     pub end: End,
-    /// One for each claim; `None` unless the claim is about fair runs.
+    /// One entry per property, which is `None` unless it is a liveness property.
     pub decisions: Vec<Option<Decision>>,
     pub memory: Memory,
 }
 
-/// The result on a claim, over all its cases.
+/// The result for a liveness property, over all its cases.
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,
-    /// Whether what was not explored could refute it.
+    /// Whether unexplored states could violate the property.
     pub is_open: bool,
-    /// The shortest way on which a bound is used up before the goal is met.
+    /// The shortest path that reaches a bound before the goal is met.
     pub to_bound: Option<Vec<Number>>,
-    /// Whether nothing could refute it.
+    /// Whether the property holds vacuously.
     pub is_vacuous: bool,
 }
 
-/// A claim about fair runs, and one of its cases, by their numbers.
+/// The index of a liveness property, and the index of one of its cases.
 type Case = (usize, usize);
 
 impl Decision {
-    /// The result on a claim, from those on its cases, in order. A case that was not looked at could refute it.
+    /// Combines the findings for a property's cases, in order. An unchecked case leaves it open.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,
@@ -87,7 +87,7 @@ impl Search<'_> {
         let (places, steps) = explored.graph.bytes();
         let planes: usize = explored.planes.iter().map(BitSet::bytes).sum();
         let kept = explored.parents.bytes() + places + planes;
-        // Deciding claims about fair runs takes the memory that the table has free.
+        // Packing the table frees memory for the liveness check.
         let is_skipped = end == End::Interrupted && explored.parents.len() > INTERRUPTED_STATES_MAX;
         let packed = match self.planes.is_empty() || is_skipped {
             true => table,
@@ -112,8 +112,8 @@ impl Search<'_> {
         }
     }
 
-    /// Decides all claims about fair runs, on all threads: each takes one case of one claim after another. Also returns how many bytes that
-    /// took at most.
+    /// Decides all liveness properties in parallel. Each thread takes one case at a time. Also
+    /// returns the peak memory use in bytes.
     fn decide_all(&self, explored: &Explored, end: End) -> (HashMap<Case, Finding>, usize) {
         let classes = self.classes.settled(&self.strengths);
         let space = Space {
@@ -153,7 +153,7 @@ impl Search<'_> {
         )
     }
 
-    /// A case of a claim about fair runs; `None` if the search was to stop at another property.
+    /// One case of a liveness property, or `None` if `stop_at` names another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

@@ -80,11 +80,11 @@ struct Worker<'a, M: Model, S: Stepper<M>> {
     indexes: Vec<usize>,
 }
 
-/// Runs the model's code.
+/// Runs the model's code, and catches a panic.
 ///
 /// # Errors
 ///
-/// The message that it panics with.
+/// Returns the panic message.
 fn catching<T>(code: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(code)).map_err(|panic| panic_message(&*panic))
 }

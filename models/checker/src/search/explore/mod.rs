@@ -85,8 +85,8 @@ impl Drop for Over<'_> {
     }
 }
 
-/// Where a property's witness is: a state, or a step from one. Ordered: shorter first, then by numbers and
-/// fingerprints, so that the choice does not depend on threads.
+/// The location of a property's witness: a state, or a step from a state. Witnesses are ordered by
+/// length and then by number and fingerprint, so that the choice does not depend on threads.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Witness {
     State(Fingerprint),
@@ -96,17 +96,17 @@ enum Witness {
 /// A property without its predicates.
 struct ClaimOutline {
     name: &'static str,
-    /// `None` for a claim about states or steps.
+    /// `None` for a state or step property.
     temporal: Option<Temporal>,
     cases: usize,
     has_bound: bool,
     /// Whether the search stops when the property has a witness.
     ends_search: bool,
-    /// If a witness is a violation: whether the property is expected to hold.
+    /// Whether the property is expected to hold. `None` if a witness is not a violation.
     refutes: Option<bool>,
 }
 
-/// The kinds of [`Condition`] that are about fair runs.
+/// The liveness variants of [`Condition`].
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Temporal {
     Eventually,
@@ -140,8 +140,8 @@ impl ClaimOutline {
     }
 }
 
-/// The sets of states that these properties need, each of a property, by its index, and a case. If the
-/// search is to stop at one property, no other needs any.
+/// The sets of states that the liveness properties need. If `stop_at` is given, only that property
+/// gets its sets.
 fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
     for (index, claim) in claims.iter().enumerate() {
@@ -159,7 +159,7 @@ fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
     planes
 }
 
-/// A panic of the model's code: in its actions and steps, or in what is claimed of it.
+/// A panic in the model's actions, steps or properties.
 struct Caught {
     place: Place,
     message: String,
@@ -168,9 +168,9 @@ struct Caught {
 /// Where the model's code panicked.
 #[derive(Clone, Copy)]
 enum Place {
-    /// While it listed its initial states, or looked at the one with this index.
+    /// While listing the initial states (`None`), or checking the initial state with this index.
     Initial(Option<usize>),
-    /// While this state was expanded, when so many of its actions had been begun.
+    /// While expanding this state. The second field counts the actions that had been started.
     Expanding(Number, usize),
 }
 
@@ -204,7 +204,7 @@ struct Search<'a> {
     visited: Visited,
     classes: Classes,
     witnesses: Vec<Mutex<Option<Witness>>>,
-    /// Whether a witness was found on an earlier level: later ones are longer.
+    /// For each property, whether an earlier level had a witness. Later witnesses would be longer.
     found: Vec<AtomicBool>,
     unique: AtomicUsize,
     generated: AtomicUsize,
@@ -213,34 +213,34 @@ struct Search<'a> {
     expanded: AtomicUsize,
     /// Why the search stopped before its end, if it did.
     stopped: OnceLock<End>,
-    /// The first panic of the model's code: on its level, of the state with the lowest number.
+    /// The model's first panic. Within a level, the state with the lowest number is chosen.
     caught: Mutex<Option<Caught>>,
-    /// That number.
+    /// The number of the state in `caught`.
     caught_at: AtomicU32,
     monitor: Monitor<'a>,
 }
 
-/// A worker beside the first. It lives as long as the search, and so does what its allocator keeps for it.
+/// An additional worker thread. It lasts for the whole search, and so keeps its allocator cache.
 struct Other {
     task: Sender<Arc<Level>>,
     reports: Receiver<std::thread::Result<Part>>,
 }
 
-/// The results of a worker on its part of a level, for claims about fair runs.
+/// The data that one worker collects on one level for the liveness check.
 #[derive(Default)]
 struct Part {
     /// The steps of the states that it has expanded.
     expansion: Expansion,
-    /// In which planes these states are.
+    /// Pairs of a plane's index and an expanded state in that plane.
     marks: Vec<(u32, Number)>,
 }
 
-/// The space as far as it has been explored.
+/// The state space explored so far.
 #[derive(Default)]
 struct Explored {
     /// How many initial states were generated.
     initial: usize,
-    /// The first number of each level.
+    /// The number of the first state of each level.
     levels: Vec<usize>,
     parents: Segmented<Number>,
     graph: Graph,
@@ -282,7 +282,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Visits the states and decides the claims about fair runs. Reports its progress meanwhile.
+    /// Visits the states and decides the liveness properties, while reporting progress.
     fn run(&self, model: &dyn Expands) -> Searched {
         let over = (Mutex::new(false), Condvar::new());
         std::thread::scope(|scope| {
@@ -319,7 +319,7 @@ impl<'a> Search<'a> {
                 scope.spawn(move || {
                     for level in tasks {
                         let expand = AssertUnwindSafe(|| model.expand(own, &level));
-                        // If nobody listens, the search is over: the first worker has panicked.
+                        // Sending fails only if the first worker has panicked.
                         let _ = report.send(catch_unwind(expand));
                     }
                 });
@@ -329,7 +329,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Explores with other workers, which wait.
+    /// Explores level by level, with the help of the waiting worker threads.
     fn explore_levels(
         &self,
         explored: &mut Explored,
@@ -372,7 +372,7 @@ impl<'a> Search<'a> {
                 explored.grows = true;
                 return End::Interrupted;
             }
-            // A small level is not worth waking anybody.
+            // A small level is not worth waking the other workers.
             let others = if states <= CHUNK { &[] } else { &others[..] };
             let parts = Self::expand_level(model, others, level);
             level = self.settle(explored, parts);
@@ -407,8 +407,8 @@ impl<'a> Search<'a> {
         level
     }
 
-    /// Looks no further for witnesses of properties that have one: those of later levels are longer.
-    /// Returns whether the property to stop at has one.
+    /// Stops checking the properties that have a witness, because later witnesses would be longer.
+    /// Returns whether one of these properties ends the search.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
         for (index, claim) in self.claims.iter().enumerate() {
@@ -439,7 +439,7 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Notes a panic of the model's code, unless one of a lower state or an earlier action is known.
+    /// Records a panic, unless one is known for a lower-numbered state or an earlier action.
     fn caught_in(&self, place: Place, message: String) {
         let rank = |place| match place {
             Place::Initial(_) => (0, 0),
@@ -468,7 +468,7 @@ impl<'a> Search<'a> {
         parts
     }
 
-    /// Whether the search has been stopped, or is to be.
+    /// Whether the search has stopped or must stop now.
     fn is_stopped(&self) -> bool {
         let states = self.unique.load(Ordering::Relaxed);
         let limit = self.monitor.limit(states, self.visited.bytes_peak());

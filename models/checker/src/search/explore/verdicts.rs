@@ -1,4 +1,4 @@
-//! The results of a search as verdicts: each witness is stepped again on the model, and validated before it is reported.
+//! Turns search results into verdicts. Each witness is first replayed on the model and validated.
 
 use std::hash::Hash;
 
@@ -18,7 +18,7 @@ use crate::search::visited::Number;
 
 const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the model is not deterministic, or equal states have different transitions";
 
-/// A step is taken so often to see whether it has several results.
+/// How many times a step is repeated to detect nondeterminism.
 const TRIES: usize = 32;
 
 /// A replay that does not match the search.
@@ -111,7 +111,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Whether a claim about all states, or all steps, is about none, for there are none.
+    /// Whether a property of all states or all steps is vacuous, because the model has none.
     fn is_about_nothing(&self, property: &Property<M>, explored: &Explored) -> bool {
         match property.condition {
             Condition::Always(_) => explored.parents.len() == 0,
@@ -120,7 +120,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Tells where the model panicked, without asking it again for what it panicked at.
+    /// Reconstructs the run to a panic, without repeating the call that panicked.
     fn panic(&self, Caught { place, message }: Caught, explored: &Explored) -> Panic<M> {
         let (run, action) = match place {
             Place::Initial(index) => {
@@ -145,7 +145,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Nothing is reported that does not replay.
+    /// Validates a witness against the model before it is reported.
     fn validated(
         &self,
         property: &Property<M>,
@@ -173,7 +173,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     ///
     /// # Panics
     ///
-    /// If the settings do not want that verdict, or if no such step is found.
+    /// If `names_nondeterminism` is off, or if no such step is found.
     fn nondeterministic(&self, Diverged { run, message }: Diverged<M>) -> Vec<Verdict<M>> {
         let Some(searched) = self.successors else {
             panic!("{message}");
@@ -220,7 +220,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             Witness::Step(from, to) => (from, Some(to)),
         };
         let mut run = self.follow_way(&way_to(state, explored))?;
-        // Of several actions that take a step that a property is about, it is one that it is about.
+        // If several actions lead to the target, choose one that is a witness of the property.
         if let Some(to) = step_to {
             let at = run.last();
             let is_wanted = |(action, next): &(M::Action, M::State)| {
@@ -241,7 +241,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         Ok(run)
     }
 
-    /// The steps from a state, each when it is asked for: the model may panic at a later one.
+    /// The steps from a state. They are computed lazily, because a later step may panic.
     fn steps_from(&self, state: &M::State) -> impl Iterator<Item = (M::Action, M::State)> {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
@@ -256,7 +256,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         let mut run = self.follow_way(&lasso.stem)?;
         run.cycle = Some(run.steps.len());
         for step in &lasso.cycle {
-            // Of several actions that take the step, one of the class that the cycle is to keep.
+            // If several actions take this step, choose one with the step's fairness class.
             let is_of_class = |action: &M::Action| {
                 let class = class_of(self.fairness, self.model, action);
                 self.search
@@ -297,7 +297,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 }
 
-/// The numbers of the states on a shortest run to one.
+/// The numbers of the states on a shortest run to `state`.
 fn way_to(state: Number, explored: &Explored) -> Vec<Number> {
     let mut way = vec![state];
     let mut at = state;

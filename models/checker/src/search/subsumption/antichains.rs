@@ -13,19 +13,19 @@ type Bits = [u64; 2];
 /// A summary of a set of messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Summary {
-    /// One of 128 bits for each message. A subset has a subset of the bits.
+    /// Each message sets one of 128 bits, so a subset of the messages sets a subset of the bits.
     pub bits: Bits,
     /// A hash of the set, for a search that replays its runs by hashes.
     pub hash: u64,
 }
 
-/// Whether a set with the first bits can be a subset of one with the second.
+/// Whether the set summarised by `one` can be a subset of the set summarised by `other`.
 #[inline]
 fn may_be_within(one: Bits, other: Bits) -> bool {
     one[0] & !other[0] == 0 && one[1] & !other[1] == 0
 }
 
-/// Operations on sets of messages, in whatever words a search encodes them.
+/// Operations on message sets. Each search chooses its own encoding.
 pub trait MessageSets {
     /// Prepares the comparisons of this set with others.
     fn select(&mut self, set: &[Id]);
@@ -36,7 +36,7 @@ pub trait MessageSets {
     /// Whether the selected set is a superset of another.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// For merging: the union of a set with the first of the others that may be merged with it.
+    /// The union of a set with the first mergeable set among the others. Only merging uses this.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -143,7 +143,7 @@ impl Antichains {
         way
     }
 
-    /// The number of states on the way to one; 0 for [`NO_PARENT`].
+    /// The number of states on the path to a state, or 0 for [`NO_PARENT`].
     pub fn depth(&self, number: Number) -> u32 {
         self.nodes.get(number as usize).map_or(0, |node| node.depth)
     }

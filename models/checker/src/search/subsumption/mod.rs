@@ -1,5 +1,9 @@
-//! The data structures of a search by subsumption, which skips a state if another has the same
-//! *tuple* and all of its messages. The tuple is the state without its messages.
+//! Data structures for subsumption. A state's *tuple* is the state without its messages. State A
+//! *subsumes* state B if both have the same tuple and A has all of B's messages.
+//! * **Claim:** A can take every step that B can, so a search that skips B reaches every tuple.
+//! * **Condition:** no guard or invariant depends on the absence of a message.
+//! * **Check:** the caller checks the condition, and falls back to the full search if it fails. See
+//!   `docs/evidence/reductions.md`.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 

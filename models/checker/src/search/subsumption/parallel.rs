@@ -1,4 +1,4 @@
-//! Shares a list among threads, with a result that does not depend on their number.
+//! A parallel map whose result does not depend on the number of threads.
 
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};

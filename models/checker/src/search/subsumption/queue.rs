@@ -5,15 +5,15 @@ use std::collections::BinaryHeap;
 
 use super::antichains::{Antichains, Number};
 
-/// A batch has this fraction of the states that were expanded before it. A larger batch would
-/// expand states that their successors are about to subsume.
+/// The batch size is the number of expanded states divided by this. A larger batch would expand
+/// states that are about to be subsumed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 
-/// One of so many states is chosen by depth. A buggy protocol can have infinitely many states with
-/// little progress, and they must not keep the search from a violation.
+/// One state in this many is chosen by depth. A buggy protocol can have infinitely many states with
+/// little progress, and they must not keep the search from finding a violation.
 const BY_DEPTH_EVERY: usize = 32;
-/// Once a state is deeper than this, the space is probably infinite, and all are chosen by depth.
+/// Beyond this depth, the space is probably infinite, so every state is chosen by depth.
 const DEPTH_MAX: u32 = 256;
 
 /// The states that wait for their expansion.
@@ -29,12 +29,12 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// At least the number of states that wait.
+    /// An upper bound on the number of waiting states.
     pub fn waiting(&self) -> usize {
         self.by_progress.len()
     }
 
-    /// Adds the newest state, which has so many messages.
+    /// Adds the newest state. `messages` is the size of its message set.
     pub fn push(&mut self, number: Number, progress: u32, messages: u32, kept: &Antichains) {
         (self.by_progress).push((Reverse(progress), messages, Reverse(number)));
         self.by_depth.push(Reverse((kept.depth(number), number)));

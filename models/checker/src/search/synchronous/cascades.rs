@@ -23,14 +23,14 @@ pub struct Reaction {
     pub sent: Vec<usize>,
 }
 
-/// The messages that cause each other while a process stays near a state.
+/// Detects messages that cause each other while each process stays in one component.
 #[derive(Debug)]
 pub struct Cascades {
-    /// By state of a process.
+    /// The component of each process state.
     component: Vec<usize>,
-    /// By component: the reactions within it.
+    /// The reactions within each component.
     inner: Vec<Vec<Reaction>>,
-    /// The tuples of components that have passed.
+    /// The tuples of components that have passed the test.
     passed: HashSet<Vec<usize>>,
 }
 
@@ -135,7 +135,7 @@ impl Cascades {
         }
     }
 
-    /// A message that may cause itself forever while the processes stay near these states.
+    /// A message that may cause itself forever while each process stays in its state's component.
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
         let components = components

@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::tarjan::{Class, Component, Edge, Node, components};
 
-/// A run from a start. It goes on forever if it has a cycle.
+/// A run from a start state. The run is infinite if it has a cycle.
 #[derive(Clone, Debug)]
 pub struct Trace {
     /// The start, and the state after each step.
@@ -21,7 +21,7 @@ pub struct Trace {
 /// Some members of a component, with some of the edges between them.
 pub struct Part {
     pub members: Vec<usize>,
-    /// By position in `members`: each edge, with the position of its target.
+    /// The edges of each member, each with the position of its target in `members`.
     edges: Vec<Vec<(usize, Edge)>>,
 }
 
@@ -46,7 +46,7 @@ impl Part {
         self.edges.iter().flatten().map(|(_, edge)| edge)
     }
 
-    /// The members of each strongly connected part. Each comes after those that it leads to.
+    /// The members of each strongly connected part, in reverse topological order.
     pub fn split(&self) -> Vec<Vec<usize>> {
         let targets = |edges: &Vec<(usize, Edge)>| edges.iter().map(|it| it.0).collect();
         let mut parts = components(&self.edges.iter().map(targets).collect_vec());
@@ -116,7 +116,7 @@ impl Part {
         }
     }
 
-    /// The edges of a shortest way between two positions. There must be one.
+    /// The edges of a shortest path between two positions. A path must exist.
     fn way(&self, from: usize, to: usize) -> Vec<Edge> {
         let (mut parents, mut queue) = (vec![None; self.edges.len()], VecDeque::from([from]));
         while let Some(at) = queue.pop_front() {

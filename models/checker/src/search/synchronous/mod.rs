@@ -1,12 +1,14 @@
-//! Liveness under partial synchrony: the search of the runs after stabilisation.
+//! Liveness under partial synchrony: after stabilisation, timers fire only on an empty network.
 //!
-//! After stabilisation, a timer fires only when no message is in flight. The deliveries before the
-//! first timeout are also steps of the asynchronous system, so they end in a tuple that the search
-//! for safety finds. It therefore suffices to search from each tuple with an empty network.
-//! `docs/evidence/reductions.md` has the conditions.
+//! * **Claim:** it suffices to search from each *tuple* (a state without its messages). The
+//!   deliveries before the first timeout are also steps of the asynchronous system, so they end in
+//!   a tuple that the safety search finds.
+//! * **Condition:** no bound disables a delivery, the network drains, and the trigger of a *leads
+//!   to* stays true until its goal holds. `docs/evidence/reductions.md` has the full list.
+//! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! A cycle is fair if it takes each [`Class`] that it enables. A system whose timers take turns needs
-//! no classes.
+//! A cycle is fair if it takes each [`Class`] that it enables. A system whose timers fire in
+//! round-robin order needs no classes.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -48,14 +50,14 @@ pub trait Synchronous {
     /// The properties whose goal is due, but false in a state.
     fn pending(&self, state: Node) -> Mask;
 
-    /// The search gives up on a longer run without a repeated state.
+    /// The maximum length of a run without a repeated state. The search gives up beyond it.
     fn depth_max(&self) -> usize {
         usize::MAX
     }
 }
 
-/// The most timeouts, and the most campaigns, while a goal is due. Those with a [`Class`] do not
-/// count if they are on a cycle.
+/// The maximum numbers of timeouts and campaigns while a goal is pending. Timeouts that have a
+/// [`Class`] and lie on a cycle are not counted.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// `MAX` if there is no limit.
@@ -91,20 +93,20 @@ pub struct Finding {
     pub wait: Option<Wait>,
 }
 
-/// What the searched starts have shown.
+/// The results for the start states searched so far.
 #[derive(Debug)]
 pub struct Findings {
     /// The properties that are *leads to*. The others are *eventually always*.
     leads_to: Mask,
-    /// By property.
+    /// One finding per property.
     pub properties: Vec<Finding>,
     /// A run whose deliveries never end.
     pub cascade: Option<Trace>,
-    /// By state and property: as [`Finding::wait`], for the runs from that state.
+    /// The [`Finding::wait`] of the runs from each state, indexed by state and then by property.
     waits: Vec<Option<Wait>>,
 }
 
-/// The search, which remembers the states of all starts.
+/// A search that shares its visited states among all start states.
 #[derive(Debug)]
 pub struct SynchronousSearch {
     tarjan: Tarjan,
@@ -113,7 +115,7 @@ pub struct SynchronousSearch {
 }
 
 impl SynchronousSearch {
-    /// A search for so many properties, of which these are *leads to*.
+    /// Creates a search for `properties` properties. `leads_to` marks the *leads to* properties.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -126,11 +128,11 @@ impl SynchronousSearch {
         }
     }
 
-    /// Judges all runs from a start.
+    /// Checks all runs from a start state.
     ///
     /// # Errors
     ///
-    /// With the run at which the search was abandoned. It cannot be resumed.
+    /// Returns the reason and the current run if the search is abandoned. It cannot be resumed.
     pub fn visit(
         &mut self,
         start: Node,
@@ -203,8 +205,8 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Counts the timeouts from strongly connected members, given those from their successors.
-    /// `members` is sorted.
+    /// Computes the longest wait from `members`, given the waits from their successors. `members`
+    /// must be sorted and strongly connected.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -223,7 +225,7 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // A run may go round any number of times before it leaves the goal.
+        // A run may repeat the cycle any number of times before it leaves the goal.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

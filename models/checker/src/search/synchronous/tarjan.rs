@@ -1,4 +1,4 @@
-//! Tarjan's algorithm for strongly connected components, on a graph that is generated as it goes.
+//! Tarjan's algorithm for strongly connected components, on a graph that is generated on the fly.
 
 use std::convert::Infallible;
 
@@ -12,11 +12,11 @@ pub type Node = u32;
 pub struct Edge {
     /// The next state.
     pub to: Node,
-    /// Whether it waits for quiescence.
+    /// Whether the step is a timeout, which waits for quiescence.
     pub is_timeout: bool,
-    /// Whether it is a timeout that begins a campaign.
+    /// Whether the step is a timeout that begins a campaign.
     pub is_campaign: bool,
-    /// `None` if no run can put it off forever.
+    /// The fairness class, or `None` if no run can postpone the step forever.
     pub class: Option<Class>,
 }
 
@@ -32,7 +32,7 @@ impl Edge {
     }
 }
 
-/// A strongly fair action: a run that enables it again and again must take it.
+/// A strongly fair action: a run that enables it infinitely often must take it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
     /// The part of its name that no permutation of the processes changes.
@@ -61,14 +61,14 @@ pub trait Digraph<E = Edge> {
     /// Appends the edges of a node, which is `depth` edges from the root.
     fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<E>) -> Result<(), Self::Stop>;
 
-    /// Receives each component after all that it leads to.
+    /// Receives the components in reverse topological order.
     fn component(&mut self, component: &Component<'_, E>);
 }
 
 const UNVISITED: u32 = u32::MAX;
 const FINISHED: u32 = u32::MAX - 1;
 
-/// A node on the way from the root.
+/// A node on the depth-first path.
 #[derive(Debug)]
 struct Frame {
     /// Its position on the stack.
@@ -82,7 +82,7 @@ struct Frame {
 #[derive(Debug)]
 #[derive_where(Default)]
 pub struct Tarjan<E = Edge> {
-    /// By node: its position on the stack, if it is there.
+    /// The stack position of each node that is on the stack.
     positions: Vec<u32>,
     /// The nodes whose component is unfinished, each with the position of its first edge.
     stack: Vec<(Node, usize)>,
@@ -121,7 +121,7 @@ impl<E: Target> Component<'_, E> {
         self.size() > 1 || self.edges(0).iter().any(|edge| edge.to() == self.node(0))
     }
 
-    /// The nodes from the root on, without the first member.
+    /// The path from the root up to, but excluding, the first member.
     pub fn way(&self) -> Vec<Node> {
         self.search.way()
     }
@@ -193,7 +193,7 @@ impl<E: Target> Tarjan<E> {
     }
 }
 
-/// The components of a graph of adjacency lists. Each comes after those that it leads to.
+/// The components of a graph of adjacency lists, in reverse topological order.
 pub fn components(successors: &[Vec<usize>]) -> Vec<Vec<usize>> {
     struct Listed<'a>(&'a [Vec<usize>], Vec<Vec<usize>>);
 
