@@ -53,7 +53,7 @@ pub struct Node<P: Protocol> {
     me: ProcessId,
     admits: fn(&P::State, &P::Request) -> bool,
     timeouts: Arc<dyn Settings<P>>,
-    /// It does nothing unless the user asks for a mutant.
+    /// The planted bug, which has no effect unless the user selects a mutant.
     bug: Bug<P>,
 }
 
@@ -123,8 +123,8 @@ where
 }
 
 impl<P: Protocol + Clone> Node<P> {
-    /// One actor for each process. A process takes a request only if it `admits` it in its state,
-    /// which keeps the effect of repeated requests finite.
+    /// Creates one actor for each process. A process ignores a request unless `admits` accepts it
+    /// in the current state. This keeps the effect of repeated requests finite.
     pub fn all(
         protocol: &P,
         admits: fn(&P::State, &P::Request) -> bool,
@@ -177,7 +177,7 @@ impl<P: Protocol + Clone> Node<P> {
         Self::apply(stepped, state, out);
     }
 
-    /// `None` if the process does not take the message.
+    /// Converts a message to an input. Returns `None` if the process ignores the message.
     fn input(&self, state: &P::State, src: Id, msg: MessageOf<P>) -> Option<Input<P>> {
         let from = ProcessId(usize::from(src) as u16);
         match msg {
@@ -198,7 +198,7 @@ impl<P: Protocol + Clone> Node<P> {
         }
     }
 
-    /// Stateright expects an unchanged state to stay borrowed.
+    /// Applies a step's result. An unchanged state stays borrowed, as Stateright expects.
     fn apply((next, timers): Stepped<P>, state: &mut Cow<P::State>, out: &mut Out<Self>) {
         for (timer, range) in timers {
             match range {
@@ -264,12 +264,12 @@ struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
     node: &'a Node<P>,
     disk: &'a mut P::Durable,
-    /// Each timer, and whether it is set or cancelled.
+    /// Each timer, with `true` if the step sets it and `false` if the step cancels it.
     timers: Vec<(P::Timer, bool)>,
 }
 
 impl<P: Protocol + Clone> Commands<'_, P> {
-    /// A timer's range depends on the state after the step.
+    /// Computes the timers' ranges, which depend on the state after the step.
     fn finish(self, state: P::State) -> Stepped<P> {
         let timers = self.timers.iter().map(|(it, is_set)| {
             (

@@ -50,30 +50,30 @@ pub struct Flags<S: Args> {
 /// The names of a model.
 #[derive(Clone, Copy, Debug)]
 pub struct Names {
-    /// In JSON, and in `cargo models`.
+    /// The name in JSON and in `cargo models`.
     pub report: &'static str,
-    /// On the command line.
+    /// The name on the command line.
     pub command: &'static str,
-    /// For people.
+    /// The name in headings.
     pub heading: &'static str,
 }
 
 /// The sample that `cargo actors` takes of a model.
 #[derive(Debug)]
 pub struct SampledLine {
-    /// The flags of its size.
+    /// The flags that select the size of the sampled model.
     pub size: &'static str,
     /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
     pub within: Duration,
-    /// A bug that misses that time, with the property.
+    /// A planted bug that misses the time limit. Its `breaks` field names the sampled property.
     pub mutant: MutantSummary,
 }
 
 impl SampledLine {
-    /// The demanded quantile.
+    /// The percentage of runs that must reach the goal in time.
     pub const PERCENT: f64 = 95.0;
 
-    /// Selects the line's property, and demands its quantile.
+    /// Selects the sampled property in `settings`, and sets its required quantile.
     pub fn apply_to(&self, settings: &mut Sampling) {
         (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
         settings.property = vec![self.mutant.breaks.to_owned()];
@@ -98,7 +98,7 @@ macro_rules! default_sizes {
 default_sizes!(two_phase_commit, paxos, raft, multi_paxos);
 
 impl Flags<multi_paxos::Size> {
-    /// The size, with the options that its mutant needs.
+    /// The size, with the options that the selected mutant needs.
     fn size(&self) -> multi_paxos::Size {
         let (mut size, mut all) = (self.size, mutants::multi_paxos().into_iter());
         size.settings.deployed |=
@@ -131,8 +131,9 @@ impl Model {
         ]
     }
 
-    /// The models as instances of `cargo models`, each with the flags that select its size. That command
-    /// checks three ballots of Multi-Paxos, and Raft's safety after stabilisation, in other instances.
+    /// The models as instances of `cargo models`, each with the flags that select its size. That
+    /// command checks three ballots of Multi-Paxos, and Raft's safety after stabilisation, in other
+    /// instances.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -154,7 +155,7 @@ impl Model {
         Self::from_arg_matches(&matches).expect("the flags are valid")
     }
 
-    /// The further sizes of `cargo actors`, each with its flags and whether liveness is checked there.
+    /// The larger sizes that `cargo actors` checks, as `(model, flags, checks liveness)`.
     pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
         let all: &[&str] = match self {
             Self::TwoPhaseCommit(_) => &[],
@@ -192,7 +193,7 @@ impl Model {
         }
     }
 
-    /// The same model, whose safety is checked only before stabilisation or also after it.
+    /// Sets whether safety is checked only before stabilisation.
     #[must_use]
     pub fn with_early_safety(mut self, is_early: bool) -> Self {
         *match &mut self {
@@ -204,7 +205,7 @@ impl Model {
         self
     }
 
-    /// What it is called.
+    /// The model's names in reports, commands and headings.
     pub fn names(&self) -> Names {
         let [report, command, heading] = match self {
             Self::TwoPhaseCommit(_) => ["two-phase-commit", "2pc", "Two-phase commit"],
@@ -219,7 +220,7 @@ impl Model {
         }
     }
 
-    /// Its size, by flag.
+    /// The model's size, as a JSON object with one entry for each flag.
     pub fn parameters(&self) -> Value {
         match self {
             Self::TwoPhaseCommit(flags) => json!(flags.size),
@@ -229,7 +230,7 @@ impl Model {
         }
     }
 
-    /// Its size in words.
+    /// The model's size in words, such as "3 servers, 2 terms, 1 command".
     pub fn bounds(&self) -> String {
         match self {
             Self::TwoPhaseCommit(Flags { size, .. }) => {
@@ -262,7 +263,7 @@ impl Model {
         }
     }
 
-    /// Its planted bugs.
+    /// The model's planted bugs.
     pub fn mutants(&self) -> Vec<MutantSummary> {
         match self {
             Self::TwoPhaseCommit(_) => self.summaries(&mutants::two_phase_commit()),
@@ -340,7 +341,7 @@ impl Model {
     ///
     /// # Errors
     ///
-    /// If it has no such mutant.
+    /// If the model has no such mutant.
     pub fn check(&self) -> Result<Box<dyn AnyModel>, UsageError> {
         Ok(match self {
             Self::TwoPhaseCommit(flags) => Box::new(two_phase_commit::check(
@@ -362,7 +363,7 @@ impl Model {
         })
     }
 
-    /// Its sample in `cargo actors`.
+    /// The sample that `cargo actors` takes of this model.
     pub fn sampled_line(&self) -> SampledLine {
         fn line<P: Protocol, R: ?Sized>(
             model: &Model,
@@ -383,11 +384,11 @@ impl Model {
         }
     }
 
-    /// Samples runs with delays, in which each sync takes this time.
+    /// Samples runs with message delays. Each disk sync takes the time `sync`.
     ///
     /// # Errors
     ///
-    /// If it has no such mutant, or a setting is invalid.
+    /// If the model has no such mutant, or a setting is invalid.
     pub fn sample(&self, settings: &Sampling, sync: Duration) -> Result<SampleReport, UsageError> {
         match self {
             Self::TwoPhaseCommit(flags) => sample(
@@ -425,7 +426,7 @@ impl Model {
         }
     }
 
-    /// Its processes in words.
+    /// The number of processes in words, such as "5 servers".
     pub fn processes(&self) -> String {
         match self {
             Self::TwoPhaseCommit(flags) => counted(flags.size.participants, "participant"),
@@ -440,11 +441,11 @@ impl Model {
         }
     }
 
-    /// Its actors, on the addresses that `addresses` gives to so many processes.
+    /// Prepares the actors to run over UDP. `addresses(n)` must return addresses for `n` processes.
     ///
     /// # Errors
     ///
-    /// If it has no such mutant, or an address or a file is unusable.
+    /// If the model has no such mutant, or an address or a file is unusable.
     pub fn cluster(
         &self,
         addresses: impl Fn(usize) -> Result<Vec<SocketAddrV4>, String>,

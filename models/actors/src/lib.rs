@@ -1,8 +1,9 @@
 //! Two-phase commit, Paxos, Raft and Multi-Paxos as Stateright actor models, checked for safety and
 //! liveness.
 //!
-//! Begin with [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`]. Each explains its algorithm,
-//! and states its properties. [`adapter`] turns the code that Quorate's nodes run into a Stateright `Actor`.
+//! Begin with [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`]. Each explains its
+//! algorithm, and states its properties. [`adapter`] turns the code that Quorate's nodes run into a
+//! Stateright `Actor`.
 //!
 //! `cargo actors` checks all four. A program can check one, also with Stateright's own search:
 //!
@@ -24,17 +25,18 @@
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, processes
 //! restart, and timers fire at any moment. Heartbeats and a learner's inquiries wait, unless
 //! `--early-timers` is given. A bound limits the terms, the ballots or the coordinator's restarts.
-//! `max_crashes` limits only how many processes are down at once. That excludes no violation of safety,
-//! because a process that is down behaves like a slow one.
+//! `max_crashes` limits only how many processes are down at once. That excludes no violation of
+//! safety, because a process that is down behaves like a slow one.
 //!
 //! **From then on**, nothing fails, the bound is lifted, and each message is delivered once. Timers
-//! expire within the nodes' ranges. Messages take no time, so votes do not split: `cargo actors sample`
-//! adds delays. From five servers on, each link keeps its order. Liveness is checked in these runs, also
-//! if a minority of the servers or acceptors stays down. So is safety, with fewer than five servers.
+//! expire within the nodes' ranges. Messages take no time, so votes do not split:
+//! `cargo actors sample` adds delays. From five servers on, each link keeps its order. Liveness is
+//! checked in these runs, also if a minority of the servers or acceptors stays down. So is safety,
+//! with fewer than five servers.
 //!
 //! The logs have no snapshots, reads, sessions or membership changes. `cargo models` checks those.
 
-// The model files name this crate as a copy of them would.
+// The model files import this crate by name, so that a copy compiles in another package.
 extern crate self as quorate_actors;
 
 use quorate_checker::{ModelCheck, PartialSynchrony};

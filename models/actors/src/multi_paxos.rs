@@ -1,12 +1,14 @@
 //! Multi-Paxos: one ballot for all slots of a log (Lamport, *Paxos Made Simple*, §3).
 //!
 //! Each slot of the log is one instance of [Paxos](crate::paxos), and every server is a proposer,
-//! an acceptor and a learner. The servers own the ballots in turn. A server that hears from no leader runs
-//! phase 1 of its next ballot once, for all slots that it has not committed. With the promises of a
-//! majority, it leads. In each slot, it adopts the reported vote with the highest ballot.
+//! an acceptor and a learner. The servers own the ballots in turn. A server that hears from no
+//! leader runs phase 1 of its next ballot once, for all slots that it has not committed. With the
+//! promises of a majority, it leads. In each slot, it adopts the reported vote with the highest
+//! ballot.
 //!
-//! Each new command then needs only phase 2. A slot is chosen once a majority has voted for it in one
-//! ballot. Unlike in Raft, any server can lead, because phase 1 brings it the entries that it lacks.
+//! Each new command then needs only phase 2. A slot is chosen once a majority has voted for it in
+//! one ballot. Unlike in Raft, any server can lead, because phase 1 brings it the entries that it
+//! lacks.
 //!
 //! ```text
 //! candidate ── Prepare(ballot, first slot) ────────────▶ acceptor
@@ -18,8 +20,8 @@
 //! The handlers are in `src/multi_paxos/`: [`candidate.rs`], [`leader.rs`], [`acceptor.rs`] and
 //! [`learner.rs`]. Each of their decisions is one of the [`Rules`].
 //!
-//! In this model, the client gives its commands to different servers, so that they compete for the first
-//! slot. The [assumptions](crate#assumptions) are those of all four models.
+//! In this model, the client gives its commands to different servers, so that they compete for the
+//! first slot. The [assumptions](crate#assumptions) are those of all four models.
 //!
 //! [`candidate.rs`]: ../../src/quorate/multi_paxos/candidate.rs.html
 //! [`leader.rs`]: ../../src/quorate/multi_paxos/leader.rs.html
@@ -46,12 +48,12 @@ pub type MultiPaxos = paxos::MultiPaxos<Register, &'static dyn Rules>;
 
 type Server = paxos::State<Register>;
 
-/// The actors in their environment.
+/// Builds the actors, their network and their faults, without properties.
 pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // The window is as small as possible, so that a leader which leaks it blocks the next command.
+    // The in-flight window is minimal, so a leader that never frees it blocks the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
@@ -116,13 +118,13 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // The orders of the deliveries between two timeouts are too many.
+        // Unordered links would allow too many delivery orders between two timeouts.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
-        // Early heartbeats multiply the states.
+        // Heartbeats before stabilisation would multiply the number of states.
         check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
     }
     with_hints(check, size)
@@ -141,7 +143,7 @@ fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> 
     Some(history.iter().cloned().chain(chosen).collect())
 }
 
-/// The history lists each command that a leader has taken under slot 0, which no log uses.
+/// No log uses slot 0, so the history uses it for the commands that leaders have received.
 const SUBMITTED: Slot = 0;
 
 fn record_request(
@@ -179,11 +181,12 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot that the bound limits. A new pre-candidate counts as being in its next ballot, because a
-/// bound may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
+/// The ballot that the bound limits. A new pre-candidate counts as being in its next ballot,
+/// because a bound may disable the timeout that starts a campaign, but not the delivery of a
+/// pre-vote.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
-        // Its only pre-vote is its own.
+        // A new pre-candidate has only its own pre-vote.
         Role::PreCandidate(votes) if let Ok(own) = votes.iter().exactly_one() => {
             Published.ballot(server.promised, own, size.servers.into())
         }
@@ -214,8 +217,9 @@ fn has_adopted(server: &Server) -> bool {
 
 // Liveness
 
-/// A ballot may be rejected, and the next one wins. A heartbeat then spreads the commit index. As deployed,
-/// an old leader first takes four timeouts to step down, and each failed ballot doubles the timeouts.
+/// The deadline allows for one rejected ballot, one successful ballot, and a heartbeat that spreads
+/// the commit index. With `--deployed`, an old leader first takes four timeouts to step down, and
+/// each failed ballot doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let ballots = 2 * size.settings.election_max();
@@ -226,8 +230,8 @@ fn deadline(size: Size) -> Duration {
         }
 }
 
-/// There is a leader. Every running server has promised its ballot, and has committed its whole log.
-/// That log need not have a command, because the network may lose every request.
+/// There is a leader. Every running server has promised its ballot, and has committed its whole
+/// log. That log need not have a command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;
@@ -268,7 +272,7 @@ pub struct Size {
     pub settings: LogSettings,
 }
 
-/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos, History> {
     let check = check
         // A server ignores these responses from now on, so the search can forget them.

@@ -1,13 +1,13 @@
 //! Single-decree Paxos (Lamport, *Paxos Made Simple*, 2001).
 //!
 //! Proposers compete to have one value chosen by the acceptors. In phase 1, a proposer picks a new
-//! *ballot*. Each acceptor promises to vote in no lower ballot, and reports its last vote. Once a majority
-//! has promised, the proposer adopts the reported vote with the highest ballot. It keeps its own value only
-//! if there is none.
+//! *ballot*. Each acceptor promises to vote in no lower ballot, and reports its last vote. Once a
+//! majority has promised, the proposer adopts the reported vote with the highest ballot. It keeps
+//! its own value only if there is none.
 //!
-//! In phase 2, it asks the acceptors to vote for that value. A value is *chosen* once a majority has voted
-//! for it in one ballot. Any two majorities overlap, so every higher ballot adopts a chosen value. A
-//! rejected proposer waits for a random time, so that its rival can finish.
+//! In phase 2, it asks the acceptors to vote for that value. A value is *chosen* once a majority
+//! has voted for it in one ballot. Any two majorities overlap, so every higher ballot adopts a
+//! chosen value. A rejected proposer waits for a random time, so that its rival can finish.
 //!
 //! ```text
 //! proposer ── Prepare(ballot) ────────────────────────▶ acceptor
@@ -16,8 +16,8 @@
 //!          ◀─ Accepted or Rejected ────────────────────          ── Accepted ─▶ learner
 //! ```
 //!
-//! The handlers are in `src/paxos/`: [`proposer.rs`], [`acceptor.rs`] and [`learner.rs`]. Each of their
-//! decisions is one of the [`Rules`].
+//! The handlers are in `src/paxos/`: [`proposer.rs`], [`acceptor.rs`] and [`learner.rs`]. Each of
+//! their decisions is one of the [`Rules`].
 //!
 //! In this model, the client gives each proposer its own value: A, B, and so on. The
 //! [assumptions](crate#assumptions) are those of all four models.
@@ -46,7 +46,7 @@ pub type Paxos = quorate::paxos::Paxos<char, &'static dyn Rules>;
 
 const LEARNERS: usize = 1;
 
-/// The actors in their environment.
+/// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>, (), Chosen> {
     let quorums = Quorums::majorities(size.acceptors.into()).expect("there is an acceptor");
     let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, code.rules)
@@ -90,7 +90,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             });
     }
 
-    // A proposer that stays down takes its value with it, so this is no *leads to*.
+    // This is not a *leads to*, because a proposer's value can be lost if the proposer stays down.
     let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
         !is_proposed(running) || is_decided(running)
     });
@@ -124,7 +124,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
-        // Early inquiries multiply the states.
+        // Inquiries before stabilisation would multiply the number of states.
         check = check.postpone("the learner's inquiries", |timer| *timer == Timer::Inquire);
     }
     with_hints(check, acceptors)
@@ -183,8 +183,8 @@ fn has_adopted(state: &State<char>) -> bool {
 
 // Liveness (§2.4)
 
-/// Each rival may win one more round, and a proposer may back off once in every round. It also takes one
-/// period to repeat a lost message, and one for the learner to inquire.
+/// The deadline lets each rival win one more round, and a proposer back off once in every round. It
+/// adds one resend period for a lost message, and one for the learner's inquiry.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);
@@ -192,7 +192,7 @@ fn deadline(size: Size) -> Duration {
     2 * timeouts.resend + timeouts.campaign * factors.sum()
 }
 
-/// Some proposer has a value. The network may also lose every request.
+/// Some proposer has a value. This may never happen, because the network may lose every request.
 fn is_proposed(running: &Running<'_, Node<Paxos>>) -> bool {
     running.iter().any(|(_, state)| proposal(state).is_some())
 }
@@ -232,7 +232,7 @@ pub struct Size {
     pub settings: PaxosSettings,
 }
 
-/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(check: Check<Paxos, Chosen>, acceptors: Range<usize>) -> Check<Paxos, Chosen> {
     check
         // Proposers are not interchangeable, because their ids order their ballots.

@@ -1,13 +1,14 @@
 //! Raft's election and log replication (Ongaro and Ousterhout, 2014).
 //!
-//! Time is divided into *terms*, each with at most one leader. A server that hears from no leader begins
-//! the next term, and asks for votes. Each server has one vote in a term, and gives it only to a candidate
-//! whose log is at least as up to date as its own. A majority of the votes makes a leader.
+//! Time is divided into *terms*, each with at most one leader. A server that hears from no leader
+//! begins the next term, and asks for votes. Each server has one vote in a term, and gives it only
+//! to a candidate whose log is at least as up to date as its own. A majority of the votes makes a
+//! leader.
 //!
-//! The leader appends each command to its log, and sends it to the followers. A follower accepts entries
-//! only if its log matches at the preceding entry, and deletes any that conflict. The leader commits an
-//! entry of its own term once a majority has it, and that also commits all earlier entries. Any two
-//! majorities overlap, so every later leader has every committed entry.
+//! The leader appends each command to its log, and sends it to the followers. A follower accepts
+//! entries only if its log matches at the preceding entry, and deletes any that conflict. The
+//! leader commits an entry of its own term once a majority has it, and that also commits all
+//! earlier entries. Any two majorities overlap, so every later leader has every committed entry.
 //!
 //! ```text
 //! candidate ── RequestVote(term, last entry) ─────────────────▶ voter
@@ -16,8 +17,8 @@
 //!           ◀─ Appended(term, matched) or NotAppended ─────────
 //! ```
 //!
-//! The handlers are in `src/raft/`: [`election.rs`], [`replication.rs`] and [`commitment.rs`]. Each of
-//! their decisions is one of the [`Rules`].
+//! The handlers are in `src/raft/`: [`election.rs`], [`replication.rs`] and [`commitment.rs`]. Each
+//! of their decisions is one of the [`Rules`].
 //!
 //! In this model, all servers compete, and the client sends each command to every server. The
 //! [assumptions](crate#assumptions) are those of all four models.
@@ -48,9 +49,9 @@ pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 type Server = raft::State<Register>;
 type Log = raft::Log<u8>;
 
-/// The actors in their environment.
+/// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // The window is as small as possible, so that a leader which leaks it blocks the next command.
+    // The in-flight window is minimal, so a leader that never frees it blocks the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: if size.single_entries {
@@ -128,13 +129,13 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
             .tolerating(minority(size), 0..servers),
         );
     if servers >= 5 {
-        // The orders of the deliveries between two timeouts are too many.
+        // Unordered links would allow too many delivery orders between two timeouts.
         check = check.ordered_links();
     } else if !size.early_safety {
         check = check.safety_after_stabilisation();
     }
     if !size.early_timers {
-        // Early heartbeats multiply the states.
+        // Heartbeats before stabilisation would multiply the number of states.
         check = check.postpone("heartbeats", |timer| *timer == Timer::Heartbeat);
     }
     with_hints(check, size)
@@ -195,8 +196,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that the bound limits. A pre-candidate counts as being in its next term, because a bound
-/// may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
+/// The term that the bound limits. A pre-candidate counts as being in its next term, because a
+/// bound may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,
@@ -265,9 +266,9 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// The server with the best log may lose one election to a higher term, and a vote for another
-/// candidate may put off its own. As deployed, an old leader first takes four timeouts to step down,
-/// and each failed election doubles the timeouts.
+/// The server with the best log may lose one election to a higher term, and voting for another
+/// candidate may delay its own campaign. With `--deployed`, an old leader first takes four timeouts
+/// to step down, and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
@@ -328,9 +329,9 @@ pub struct Size {
     pub settings: LogSettings,
 }
 
-/// These only speed up the search. The checker verifies each, so none can cause a wrong pass.
+/// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, History> {
-    // As deployed, ids break ties between pre-candidates.
+    // With `--deployed`, ids break ties between pre-candidates, so servers are not symmetric.
     if !size.settings.deployed {
         check = check.interchangeable_by(0..usize::from(size.servers), |it| {
             renamed(it).history(|history, to| History {

@@ -1,5 +1,5 @@
-//! The nodes' settings, as flags with the same names and defaults. They also accept values that a node
-//! refuses.
+//! The nodes' settings, as flags with the same names and defaults. They also accept values that a
+//! node refuses.
 
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use serde::Serialize;
 /// The interval at which a client repeats a command after stabilisation.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
 
-/// The limit on the entries in one message of a log, which counts 8 bytes for each. As JSON, these
-/// 256 entries take less than 60,000 bytes. A datagram of `spawn` holds 65,507.
+/// The size limit for the log entries in one message. Each entry counts as 8 bytes, so 256 fit. As
+/// JSON they take less than 60,000 bytes, and a datagram of `spawn` holds 65,507.
 pub const MESSAGE_BYTES_MAX: usize = 2048;
 
 fn in_milliseconds(duration: Duration) -> u32 {
@@ -43,7 +43,7 @@ pub struct LogSettings {
 }
 
 impl LogSettings {
-    /// The nodes' own type.
+    /// Converts the settings to the type that real nodes use.
     pub fn timeouts(self) -> LogTimeouts {
         let mut timeouts = LogTimeouts::default();
         timeouts.heartbeat = milliseconds(self.heartbeat_milliseconds);
@@ -54,7 +54,7 @@ impl LogSettings {
         }
     }
 
-    /// The checker's tick. The longest election timeout may end in half a millisecond.
+    /// The checker's tick: 1 ms, or 0.5 ms if 1.5 election timeouts are not whole milliseconds.
     pub fn resolution(self) -> Duration {
         milliseconds(1) / (1 + self.election_milliseconds % 2)
     }
@@ -97,7 +97,7 @@ pub struct PaxosSettings {
 }
 
 impl PaxosSettings {
-    /// The nodes' own type.
+    /// Converts the settings to the type that real nodes use.
     pub fn timeouts(self) -> PaxosTimeouts {
         let mut timeouts = PaxosTimeouts::default();
         timeouts.campaign = milliseconds(self.campaign_milliseconds);
@@ -119,7 +119,7 @@ pub struct CommitSettings {
 }
 
 impl CommitSettings {
-    /// The nodes' own type.
+    /// Converts the settings to the type that real nodes use.
     pub fn timeouts(self) -> CommitTimeouts {
         let mut timeouts = CommitTimeouts::default();
         timeouts.deadline = milliseconds(self.deadline_milliseconds);

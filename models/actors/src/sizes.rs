@@ -1,5 +1,5 @@
-//! The sizes that `cargo actors` checks beyond the default ones, as flags. Each detects a planted bug
-//! that the default size misses.
+//! The sizes that `cargo actors` checks beyond the default ones, as flags. Each detects a planted
+//! bug that the default size misses.
 
 pub const THREE_PROPOSERS: &str = "--proposers=3";
 

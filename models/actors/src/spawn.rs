@@ -1,8 +1,9 @@
 //! Runs a model's actors over UDP, with [`stateright::actor::spawn`].
 //!
 //! A datagram is one [`Message`] as JSON. Each process keeps its records in the file
-//! `IP:PORT.storage` in the current directory. These files survive a kill, but are not synced, and the
-//! network is not authenticated, so this is for experiments. `quorate cluster` runs durable nodes.
+//! `IP:PORT.storage` in the current directory. These files survive a kill, but are not synced, and
+//! the network is not authenticated, so this is for experiments. `quorate cluster` runs durable
+//! nodes.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
@@ -16,7 +17,7 @@ use stateright::actor::{Actor, ActorModel, Command, Id, Out};
 
 use crate::adapter::{Message, MessageOf, Node, client};
 
-/// A process remembers at most so many clients.
+/// The maximum number of clients that a process remembers.
 const CLIENTS_MAX: usize = 64;
 
 /// Processes that are ready to run.
@@ -25,7 +26,7 @@ pub struct Cluster {
     pub processes: Vec<(String, SocketAddrV4)>,
     /// The requests of the model's client, each with the index of its receiver.
     pub requests: Vec<(usize, String)>,
-    /// They keep the addresses until the processes start.
+    /// These sockets reserve the addresses until the processes start.
     sockets: Vec<UdpSocket>,
     run: Box<dyn FnOnce() -> bool + Send>,
 }
@@ -35,7 +36,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// If the number of addresses is wrong, one of them is unusable, or a file of records is damaged.
+    /// If the number of addresses is wrong, one of them is unusable, or a file of records is
+    /// damaged.
     pub fn new<P, H>(
         model: &ActorModel<Node<P>, (), H>,
         addresses: &[SocketAddrV4],
@@ -111,8 +113,8 @@ fn encoded<P: Protocol>(disk: &P::Durable) -> serde_json::Result<Vec<u8>> {
     serde_json::to_vec(&disk.records())
 }
 
-/// Replaces the file in one step. Stateright's own `save` truncates it first, so a kill could erase
-/// all records.
+/// Replaces the file atomically. Stateright's own `save` truncates the file first, so a kill could
+/// erase all records.
 fn save<P: Protocol>(address: SocketAddrV4, disk: &P::Durable) -> std::io::Result<()> {
     let file = file_of(address);
     let temporary = format!("{file}.new");
@@ -127,7 +129,8 @@ fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
     Ok(disk)
 }
 
-/// Stateright would run without a process whose address is in use, and would ignore a damaged file.
+/// Binds the address and validates its file of records. Stateright would run without a process
+/// whose address is in use, and would ignore a damaged file.
 fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     if address.port() == 0 || address.ip().is_unspecified() {
         return Err(format!(
@@ -148,7 +151,7 @@ fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
 struct Addressed<P: Protocol> {
     node: Node<P>,
     me: Id,
-    /// By process.
+    /// The socket address of each process, as an id.
     ids: Vec<Id>,
 }
 

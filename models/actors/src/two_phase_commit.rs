@@ -1,12 +1,13 @@
 //! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, 1986).
 //!
-//! A transaction must commit at all participants or at none. The coordinator asks each to prepare. A
-//! participant that can commit makes that durable, and votes Yes. It is then *in doubt*, and may not decide
-//! alone. If all vote Yes, the coordinator makes the commit durable, and sends it until all have
-//! acknowledged it. After a No or its deadline, it aborts.
+//! A transaction must commit at all participants or at none. The coordinator asks each to prepare.
+//! A participant that can commit makes that durable, and votes Yes. It is then *in doubt*, and may
+//! not decide alone. If all vote Yes, the coordinator makes the commit durable, and sends it until
+//! all have acknowledged it. After a No or its deadline, it aborts.
 //!
-//! An abort needs no record. A participant in doubt inquires, and a coordinator that does not know the
-//! transaction answers that it has aborted. While the coordinator is down, such a participant is blocked.
+//! An abort needs no record. A participant in doubt inquires, and a coordinator that does not know
+//! the transaction answers that it has aborted. While the coordinator is down, such a participant
+//! is blocked.
 //!
 //! ```text
 //! coordinator ── Prepare ───────────────────────▶ participant
@@ -16,11 +17,11 @@
 //!             ◀─ Inquire, while in doubt ────────
 //! ```
 //!
-//! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. Each of their
-//! decisions is one of the [`Rules`].
+//! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. Each of
+//! their decisions is one of the [`Rules`].
 //!
-//! In this model, the client begins one transaction, gives each participant work, and requests the commit.
-//! A participant votes No if its work never arrived, or was lost in a crash. The
+//! In this model, the client begins one transaction, gives each participant work, and requests the
+//! commit. A participant votes No if its work never arrived, or was lost in a crash. The
 //! [assumptions](crate#assumptions) are those of all four models.
 //!
 //! [`coordinator.rs`]: ../../src/quorate/two_phase_commit/coordinator.rs.html
@@ -49,7 +50,7 @@ const TRANSACTION: TransactionId = TransactionId {
     number: 1,
 };
 
-/// The actors in their environment.
+/// Builds the actors, their network and their faults, without properties.
 pub fn model(
     size: Size,
     code: Code<TwoPhaseCommit, dyn Rules>,
@@ -78,7 +79,8 @@ pub fn model(
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The coordinator waits for the work and for the votes. A lost decision then takes one more period.
+    // The coordinator waits for the work and for the votes. A lost decision then takes one more
+    // period.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
     let mut check = ModelCheck::new(model)
         .stop_early(true)
@@ -229,7 +231,7 @@ pub struct Size {
     pub settings: CommitSettings,
 }
 
-/// This only speeds up the search. The checker verifies it, so it cannot cause a wrong pass.
+/// Adds symmetry to speed up the search. The checker verifies it, so it cannot cause a wrong pass.
 fn with_hints(check: Check<TwoPhaseCommit, History>, size: Size) -> Check<TwoPhaseCommit, History> {
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
         renamed(it).history(|history, to| History {

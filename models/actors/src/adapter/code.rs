@@ -11,7 +11,7 @@ pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// Changes a step's timers. It sees the state before the step, and the ranges after it.
+/// Changes a step's timers, given the state before the step and the timer ranges after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 
@@ -46,7 +46,8 @@ impl<P: Protocol> Bug<P> {
     }
 }
 
-/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants) changes it.
+/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants)
+/// changes it.
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
     /// The protocol's rules.
     pub rules: &'static R,

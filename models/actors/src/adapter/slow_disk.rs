@@ -1,7 +1,7 @@
 //! A process whose syncs take time, for sampled runs.
 //!
-//! The driver decides which effects wait for the disk, as it does on a node. One sync runs at a time, and
-//! covers all records that were pending when it began.
+//! The driver decides which effects wait for the disk, as it does on a node. One sync runs at a
+//! time, and covers all records that were pending when it began.
 
 use std::borrow::Cow;
 use std::fmt::Debug;

@@ -98,7 +98,7 @@ impl Search {
         }
     }
 
-    /// The model with the selected scope of safety.
+    /// Applies `--early-safety` to the model.
     pub fn scoped(&self, model: &Model) -> Model {
         model.clone().with_early_safety(self.early_safety)
     }
@@ -292,7 +292,7 @@ pub fn kind(operator: &str) -> &'static str {
     }
 }
 
-/// Breaks a text after commas and semicolons, so that it fits behind the indentation.
+/// Wraps a text at commas and semicolons, so that the indented lines fit into 80 columns.
 fn lines(text: &str) -> impl Iterator<Item = String> {
     let words = text.split(' ').map(str::to_owned);
     let parts = words.coalesce(|part, word| match part.ends_with([',', ';']) {
@@ -305,7 +305,7 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Prints a text behind a label.
+/// Prints a label followed by a text.
 pub fn item(label: &str, text: &str) {
     let mut lines = lines(text);
     paragraph(&format!(
@@ -418,7 +418,7 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // The final state already has the facts of an unexpected violation, but not its time.
+            // The final state explains an unexpected violation, except for a missed deadline.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

@@ -178,7 +178,7 @@ fn unused_flags(command: &str) -> Vec<Arg> {
     unused.cloned().collect()
 }
 
-/// Lets each mutant of a model's subcommand change the defaults of the size.
+/// Makes the size flags default to the size that detects the selected mutant.
 fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Command {
     let model = Model::all()
         .into_iter()
@@ -222,7 +222,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     let flags = flags.subcommand().map_or(flags, |(_, of_model)| of_model);
     let unused = unused_flags(command);
     let unused = unused.iter().map(|flag| flag.get_id().as_str());
-    // These restrict only a search.
+    // These flags only bound a search, so `spawn` ignores them.
     let bounds = ["terms", "ballots", "restarts", "early_timers", "rounds"].into_iter();
     for id in unused.chain(bounds.filter(|_| command == "spawn")) {
         if flags.ids().any(|it| it == id)
@@ -236,7 +236,8 @@ fn note_unused_flags(matches: &ArgMatches) {
     }
 }
 
-/// Keeps the parser from suggesting `--search` for `--stateright`, a flag of `cargo models explore`.
+/// Keeps the parser from suggesting `--search` for `--stateright`, a flag of
+/// `cargo models explore`.
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
         let tip =

@@ -10,7 +10,7 @@ use itertools::Itertools;
 use quorate_actors::catalogue::Model;
 use quorate_checker::cli::print;
 
-/// The client waits so long before each attempt. Raft has usually elected a leader by then.
+/// The client's pause before each attempt. Raft has usually elected a leader by then.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Where the processes run.
@@ -50,7 +50,7 @@ impl Place {
             .collect())
     }
 
-    /// Stateright keeps the records in the current directory.
+    /// Creates and enters the directory, because Stateright keeps records in the current directory.
     fn enter(&self) -> Result<PathBuf, String> {
         let (directory, created) = match &self.directory {
             Some(given) => (given.clone(), std::fs::create_dir_all(given)),
@@ -70,7 +70,7 @@ impl Place {
     }
 }
 
-/// Refuses addresses with which the processes would ignore some records in the current directory.
+/// Fails if the current directory holds records of a process that is not among `addresses`.
 fn owning_all_records(addresses: Vec<SocketAddrV4>) -> Result<Vec<SocketAddrV4>, String> {
     let files = std::fs::read_dir(".").map_err(|error| format!("--directory: {error}"))?;
     let owners = files.filter_map(|it| {
@@ -103,7 +103,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
         .cluster(|count| place.addresses(count).and_then(owning_all_records))
         .inspect_err(|_| {
             if place.directory.is_none() {
-                // It is still empty.
+                // The temporary directory is still empty.
                 let _ = std::fs::remove_dir(&directory);
             }
         })?;

@@ -19,7 +19,7 @@ const ASSUMPTIONS: &str = "✓ is exhaustive. At first, messages are lost, dupli
     \"early\"). A * marks safety in that phase only. Then faults and bounds end, a minority of servers or \
     acceptors may stay down, and messages take no time. `check MODEL` has the details.";
 
-/// The runs of each sample, and their delays.
+/// The number of runs in each sample.
 const RUNS: u32 = 200;
 const DELAYS: RangeInclusive<Duration> = Duration::from_millis(30)..=Duration::from_millis(40);
 
@@ -81,7 +81,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     Ok(check::conclude(search, &assumptions, outcome, has_stopped))
 }
 
-/// Prints the slowest of a sample's beginnings. A line of JSON must be a search's, so it has no sample.
+/// Samples a model, and prints the beginning with the highest median. JSON output omits the sample,
+/// because each JSON line must describe a search.
 fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
     let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
     (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);

@@ -1,4 +1,4 @@
-//! One planted bug for the sampled line of each model. Its size and its property are those of the line.
+//! One planted bug per model for sampling. `cargo actors` samples each bug's size and property.
 
 use quorate::protocol::{Input, Protocol};
 use quorate::replicated_log::Timer;
@@ -11,7 +11,7 @@ use crate::paxos::Paxos;
 use crate::raft::Raft;
 use crate::two_phase_commit::TwoPhaseCommit;
 
-/// Lets a timer run for exactly this fraction of its least duration.
+/// Fixes a timer's duration at its minimum divided by `divisor`.
 fn fix<P: Protocol>(timers: &mut Timers<P>, timer: &P::Timer, divisor: u32) {
     for range in timers
         .iter_mut()

@@ -42,7 +42,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "a leader commits an entry of an earlier term by counting its replicas",
         )
         .at(sizes::FOUR_TERMS),
-        // The votes are a set, so a repeated vote is entered for a server that has not voted.
+        // The votes are a set, so the bug credits a repeated vote to a server that has not voted.
         Code::<Raft, _>::tampering(|server, input| {
             if let Input::Receive {
                 from,

@@ -24,15 +24,15 @@ const SETTLES: &str = "all running servers commit one leader's log";
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
-    /// Its name, for `--mutant`.
+    /// The name that `--mutant` accepts.
     pub name: &'static str,
-    /// The bug, in a line.
+    /// A one-line description of the bug.
     pub summary: &'static str,
-    /// The property that it violates.
+    /// The property that the bug violates.
     pub breaks: &'static str,
-    /// Whether it needs the nodes' options. `--mutant` then implies `--deployed`.
+    /// Whether the bug needs the options of real nodes. `--mutant` then implies `--deployed`.
     pub is_deployed: bool,
-    /// The flags of the size that detects it, which `--mutant` uses as defaults.
+    /// The flags of a size that detects the bug. `--mutant` uses them as defaults.
     pub size: &'static str,
     /// The code with the bug.
     pub code: Code<P, R>,
@@ -112,7 +112,7 @@ impl Default for Code<MultiPaxos, dyn multi_paxos::Rules> {
     }
 }
 
-/// The published rules, with these replaced.
+/// Builds code that follows the published rules, except for the given methods.
 macro_rules! with_rule {
     ($rules:path, $($rule:item),+ $(,)?) => {{
         struct Changed;

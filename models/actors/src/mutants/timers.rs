@@ -29,8 +29,8 @@ fn stretch<P: Protocol>(
     }
 }
 
-/// Lets a leader's heartbeat take seven times as long: 350 ms by default. The same timer is a
-/// follower's minimum election timeout, which stays.
+/// Multiplies a leader's heartbeat interval by seven, to 350 ms by default. A follower uses the
+/// same timer for its minimum election timeout, which is left unchanged.
 fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     _: &P::State,
     _: &Input<P>,

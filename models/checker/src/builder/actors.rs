@@ -23,9 +23,10 @@ use crate::search::as_stateright::AsStateright;
 
 /// Properties that cannot read the network. On a duplicating network, they are checked by
 /// *subsumption*: the search skips a state if another differs from it only by having more messages.
-/// That often makes it a thousand times as small, but its counterexamples need not be shortest.
+/// The search is often a thousand times smaller, but its counterexamples need not be shortest.
 ///
-/// Every property and the boundary must allow this. Otherwise a note says why the full search runs.
+/// Subsumption requires that no property and no boundary reads the network. Otherwise the full
+/// search runs, and a note says why.
 ///
 /// # Panics
 ///
@@ -88,7 +89,7 @@ where
     ///
     /// # Panics
     ///
-    /// If it has no condition.
+    /// If the invariant has no condition.
     #[track_caller]
     pub fn invariant(
         self,
@@ -102,7 +103,7 @@ where
     ///
     /// # Panics
     ///
-    /// If it has no condition.
+    /// If the witness has no condition.
     #[track_caller]
     pub fn witness(
         self,
@@ -165,7 +166,7 @@ where
     }
 
     /// Checks liveness only in the runs that *stabilise*. Add all properties apart from
-    /// [`Liveness`] before this call. Those of states and steps cover the runs up to stabilisation,
+    /// [`Liveness`] before this call. State and step properties cover the runs up to stabilisation,
     /// unless you call [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
     ///
     /// | | before stabilisation | after it |
@@ -184,8 +185,8 @@ where
     /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
     /// [`interchangeable`](ModelCheck::interchangeable) takes the place of a representative.
     ///
-    /// This check does not use the search that [`actors`](crate::actors) adds, so it compiles faster
-    /// if it begins with [`ModelCheck::new`].
+    /// This check does not use the search that [`actors`](crate::actors) adds, so it compiles
+    /// faster if it begins with [`ModelCheck::new`].
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -390,8 +391,8 @@ where
 
     /// Also checks the invariants and [`every_change`](ModelCheck::every_change) properties after
     /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the
-    /// crashes of all [`Liveness`] properties. A property that may read the network is skipped, with
-    /// a warning.
+    /// crashes of all [`Liveness`] properties. A property that may read the network is skipped,
+    /// with a warning.
     ///
     /// That search tracks the history and the crashed actors, and explores every delivery order, so
     /// it can cost several times as much as liveness. Without [durations](Self::with_durations), it
@@ -438,7 +439,8 @@ where
     /// The search checks that each step and each property is invariant under the permutations. If
     /// one is not, the report names it, and the search runs again without symmetry. A large search
     /// with more than six permutations checks the goals and the properties without a
-    /// [scope](ModelCheck::invariant) only on a sample, and says so. At most 720 permutations are used.
+    /// [scope](ModelCheck::invariant) only on a sample, and says so. At most 720 permutations are
+    /// used.
     ///
     /// # Panics
     ///

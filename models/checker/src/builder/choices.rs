@@ -53,14 +53,14 @@ impl Flags {
 pub struct Choices {
     pub flags: Flags,
     pub time_max: Option<Duration>,
-    /// In bytes.
+    /// The memory limit in bytes.
     pub memory_max: Option<usize>,
     pub states_max: Option<usize>,
     pub threads_max: Option<usize>,
 }
 
 impl Choices {
-    /// The builder's limits replace only the defaults of the command line.
+    /// Applies the builder's choices. A limit given on the command line takes precedence.
     pub fn applied_to<'a>(&self, settings: &Settings<'a>) -> Settings<'a> {
         let (mut settings, defaults) = (settings.clone(), Settings::default());
         let options = &mut settings.options;

@@ -1,4 +1,4 @@
-//! Takes the runs of a sample on all threads, and collects their results in the order of the seeds.
+//! Executes the runs of a sample in parallel, and collects their results in the order of the seeds.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -14,12 +14,12 @@ use crate::search::explore::panic_message;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The runs between two collections of results.
+/// The number of runs between two collections of results.
 const BATCH: usize = 128;
 /// A slow run shows at most this many states.
 const SHOWN_MAX: usize = 300;
 
-/// The indexes of the selected targets. Each keeps only its selected sets of actors that are down.
+/// Returns the indexes of the selected targets, and keeps only their `downs` of the selected size.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -95,7 +95,7 @@ struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    /// Samples one target in each way. The error says why the sampling stops.
+    /// Samples one target from each beginning. The error says why the sampling has stopped.
     fn measure(&mut self, target: Option<usize>) -> Result<(), String> {
         let (settings, down) = (
             self.settings,
@@ -145,7 +145,7 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // A way that never breaks the goal is omitted, unless it was requested or no other does.
+        // Omit a beginning whose runs never wait, unless it was requested or no run waits at all.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

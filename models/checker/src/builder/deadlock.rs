@@ -20,12 +20,12 @@ fn has_step<M: Checkable>(
         .any(differs)
 }
 
-/// Any step to another state counts, also to one outside the boundary.
+/// Whether any step leads to a different state, even a state outside the boundary.
 pub fn of_model<M: Checkable>(model: &M, state: &M::State) -> bool {
     has_step(model, state, |_| true, |next| next != *state)
 }
 
-/// A drop or a crash does not count, and neither does a delivery without any effect.
+/// Whether any step changes the state, ignoring drops, crashes and deliveries without effect.
 pub fn of_actors<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &ActorModel<A, C, H>,
     state: &<ActorModel<A, C, H> as Model>::State,

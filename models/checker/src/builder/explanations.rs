@@ -109,7 +109,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Says which runs a safety property that holds, or a witness that is missing, was checked in.
+    /// States which runs were searched, for each safety property that holds and each missing
+    /// witness.
     pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
         let Some(phases) = &self.phases else { return };
         let stabilises = report.has_liveness() || !throughout.is_empty();
@@ -153,8 +154,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Lists what the restrictions have removed from the search of `model`. A pass that they leave
-    /// nothing to check is vacuous.
+    /// Lists what the restrictions have removed from the search of `model`. Marks a pass as vacuous
+    /// if the restrictions have left nothing to check.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -185,7 +186,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their durations.
+    /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their
+    /// durations.
     pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
@@ -210,7 +212,7 @@ impl<M: Checkable> Check<M> {
         let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
         for property in &mut report.check.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
-                // The first line of a run's description blames a bound.
+                // Replace the first line of the run's description, which wrongly blames a bound.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
                 if refusal.is_of_tuples {

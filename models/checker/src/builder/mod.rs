@@ -223,7 +223,7 @@ impl<M: Checkable> ModelCheck<M> {
         let condition = Condition::always(move |model, state| {
             is_final(model, state) || progresses(model, state)
         });
-        // It reads the network, whatever is declared about the other properties.
+        // This property reads the network, even if `ignore_network` is declared.
         let mut check = self.property(Property::holds("no deadlock", condition));
         check.check.scopes.reads_network.push("no deadlock");
         check

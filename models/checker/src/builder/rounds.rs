@@ -18,8 +18,8 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    /// Declares the hints for [`by_rounds`](Self::by_rounds) and `--rounds`. A bad hint costs time or
-    /// leaves a property undecided, but never causes a wrong verdict.
+    /// Declares the hints for [`by_rounds`](Self::by_rounds) and `--rounds`. A bad hint costs time
+    /// or leaves a property undecided, but never causes a wrong verdict.
     ///
     /// * `round` is an actor's term, ballot or view. No step or restart may lower it.
     /// * `key` is the part of its state that later rounds can observe, such as its log.
@@ -56,9 +56,9 @@ where
         self
     }
 
-    /// Checks only safety and witnesses before stabilisation, one round at a time (`--rounds`). This
-    /// reaches far more rounds and actors. Each property needs a [scope](ModelCheck::invariant), and
-    /// the rounds need a [bound](Self::bound).
+    /// Checks only safety and witnesses before stabilisation, one round at a time (`--rounds`).
+    /// This reaches far more rounds and actors. Each property needs a
+    /// [scope](ModelCheck::invariant), and the rounds need a [bound](Self::bound).
     ///
     /// The history must not depend on the order of events in different rounds. If that or another
     /// condition fails, a note names it, and the search by subsumption runs instead.
@@ -75,7 +75,7 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// The check without all that follows stabilisation, if it should go by rounds.
+    /// If the search by rounds is selected, returns the check without the stable phase.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self
             .phases

@@ -48,9 +48,9 @@ pub struct Check<M: Model> {
     pub actor_names: Vec<String>,
     pub representative: Option<Representative<M::State>>,
     pub choices: Choices,
-    /// A search that knows the model's types. It has no symmetry.
+    /// A search specialised for the model's types. It does not support symmetry.
     pub explore: Option<Explore<M>>,
-    /// The search from tuples, and what it may assume.
+    /// The search from tuples. `scopes` says what it may assume about the properties.
     pub reduce: Option<Reduce<M>>,
     pub scopes: Scopes,
     pub round_hints: Option<RoundHints>,
@@ -59,7 +59,7 @@ pub struct Check<M: Model> {
     pub progresses: fn(&M, &M::State) -> bool,
 }
 
-/// What only a [`PartialSynchrony`](crate::PartialSynchrony) has.
+/// The functions and data that exist only for a [`PartialSynchrony`](crate::PartialSynchrony).
 #[derive_where(Clone)]
 pub struct Phases<M: Model> {
     pub view: fn(&M, &[String]) -> ActorView<M>,
@@ -68,7 +68,7 @@ pub struct Phases<M: Model> {
     pub postponed: fn(&M) -> Vec<&'static str>,
     /// The safety properties that also cover the runs after stabilisation.
     pub throughout: fn(&M) -> &[&'static str],
-    /// Those that should do so, but may read the network.
+    /// The properties that are skipped after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
     /// Whether the `ActorModel` had a representative, which cannot permute clocks and obligations.
     pub had_representative: bool,
@@ -91,7 +91,7 @@ pub struct Phases<M: Model> {
 /// What a search adds to its [`Exploration`].
 #[derive(Default)]
 struct Ending {
-    /// Why it stopped, if it did so on request.
+    /// Why the search stopped, if it stopped on request.
     stopped: Option<Stop>,
     facts: Option<Facts>,
 }
@@ -212,7 +212,7 @@ impl<M: Checkable> Check<M> {
         reduced.inspect_err(|why| settings.decline(&why.0)).ok()
     }
 
-    /// Quorate's search.
+    /// Runs Quorate's own engine, with the most reduced search that applies.
     fn search(
         &self,
         parts: Parts<'_, M>,
@@ -227,7 +227,7 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // Such a property has been evaluated only in the initial state.
+        // In a model timed from its start, a skipped property has seen only the initial state.
         let skipped = self
             .phases
             .iter()
@@ -303,8 +303,7 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// The model for a search of these properties. It has no runs that they cannot tell from
-    /// others.
+    /// Returns the model without the runs that are redundant for these properties.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -372,7 +371,7 @@ impl<M: Checkable> Runner for Check<M> {
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut worst_runs = Vec::new();
-        // The addresses of runs number the actions of the whole model.
+        // Pass the unnarrowed model, because a run's address consists of indexes into its actions.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {

@@ -32,7 +32,8 @@ where
     /// Timers then have their [durations](Self::with_durations) from the initial state on, and all
     /// invariants and witnesses cover those runs. No message is lost, and no actor restarts.
     ///
-    /// The exhaustive search still lets messages take no time, so also [sample](Self::sample) the model.
+    /// The exhaustive search still lets messages take no time, so also [sample](Self::sample) the
+    /// model.
     pub fn timed_from_start(self) -> Self {
         let mut own = self.with_durations();
         let model = Arc::make_mut(&mut own.check.model);
@@ -40,7 +41,7 @@ where
         own.safety_after_stabilisation()
     }
 
-    /// In sampled runs, a host takes the steps of each actor.
+    /// Lets a host take the steps of each actor in sampled runs, for example to model a slow disk.
     #[doc(hidden)]
     pub fn hosted(mut self, host: impl Fn(&A) -> Box<dyn Host<A>> + Send + Sync + 'static) -> Self {
         Arc::make_mut(&mut self.check.model).host = Some(Arc::new(host));

@@ -1,4 +1,4 @@
-//! The words for how soon a liveness property reaches its goal, and under which faults.
+//! Describes how soon a liveness property reaches its goal, and under which faults.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn start(measured: &Measured) -> &'static str {
     }
 }
 
-/// The line below a property that holds. `names` are those of the actors.
+/// The line printed below a property that holds. `names` are the actors' names.
 pub fn reason(settled: &Settled, names: &[String], is_ordered: bool) -> String {
     let start = start(&settled.measured);
     let mut line = match (settled.timeouts, settled.measured.time) {
@@ -55,8 +55,8 @@ fn role(name: &str) -> &str {
         .map_or(name, |it| it.0)
 }
 
-/// The largest of these sets, such as "a proposer and 2 acceptors". The actors of a set have their
-/// own names, unless any others of the same roles may be down instead.
+/// Describes the maximal sets, such as "a proposer and 2 acceptors". A set is described by roles if
+/// any actors with those roles may be down, and otherwise by the actors' names.
 fn down(sets: &[Vec<usize>], names: &[String]) -> Option<String> {
     let described = |set: &Vec<usize>| {
         let by_role = set

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// Successors with different representatives are followed until there are so many in total.
+/// The most successors with different representatives that one comparison follows.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {
@@ -13,7 +13,7 @@ struct Symmetry<M: Checkable> {
     representative: Representative<M::State>,
 }
 
-/// The verdict on a symmetry. It is a step property, so that it also sees the skipped states.
+/// The property that checks a symmetry. It is a step property, so it also sees skipped states.
 pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
@@ -22,7 +22,7 @@ pub fn is_symmetric<M: Checkable>(
         properties,
         representative,
     };
-    // No step need lead to an initial state.
+    // Check `from` as well, because an initial state may not be the target of any step.
     let condition = Condition::every_step(move |model, from, _, to| {
         [from, to]
             .into_iter()
@@ -32,7 +32,7 @@ pub fn is_symmetric<M: Checkable>(
 }
 
 impl<M: Checkable> Symmetry<M> {
-    /// What a true symmetry preserves of each state, in a fixed order.
+    /// Each state's action count and shown properties, sorted. A valid symmetry preserves them.
     fn facts(&self, model: &M, states: &[M::State]) -> Vec<(usize, Vec<usize>)> {
         let facts = |state| {
             let mut actions = Vec::new();

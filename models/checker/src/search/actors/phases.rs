@@ -20,8 +20,8 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The second phase catches up whenever the expanded states have doubled, up to this many. Later,
-/// they grow by [`LATER_FACTOR`], because a large batch can be sorted.
+/// The second phase catches up whenever the number of expanded states has doubled. Beyond this
+/// number the factor is [`LATER_FACTOR`], because a large batch benefits from sorting.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The most states or tuples between two checks whether the search is over.
@@ -52,7 +52,7 @@ struct Phases<'a, 'b> {
     witnessed: Mask,
     /// The properties that cannot get a witness any more.
     complete: Mask,
-    /// Why the tuples are not all the ways to stabilise.
+    /// The reason, if any, why starting from the tuples does not cover every run that stabilises.
     refusal: Option<String>,
 }
 

@@ -20,7 +20,7 @@ use crate::search::synchronous::Mask;
 #[derive(Clone)]
 pub struct Down {
     pub actors: Vec<usize>,
-    /// The properties that tolerate it.
+    /// The properties that tolerate the loss of these actors.
     pub properties: Mask,
 }
 
@@ -36,24 +36,25 @@ pub enum Kind {
 /// A liveness property without the model's types.
 #[derive(Clone)]
 pub struct Goal {
-    /// Its index among the model's liveness properties.
+    /// The property's index among the model's liveness properties.
     pub property: usize,
     pub kind: Kind,
-    /// Whether it is expected to hold, and whether its violation ends the whole search.
+    /// Whether the property is expected to hold.
     pub expected: bool,
     pub ends_search: bool,
-    /// In ticks.
+    /// The deadline in ticks.
     pub deadline: Option<i64>,
-    /// The interval and the envelopes of its client.
+    /// The client's retry interval, and the envelopes that it sends.
     pub client: Option<(Span, Vec<Id>)>,
-    /// Whether links keep their order from stabilisation on, and from the first timeout on.
+    /// Whether links keep their order before (index 0) and after (index 1) the first stable
+    /// timeout.
     pub is_ordered: [bool; 2],
-    /// Whether all timers are set at stabilisation.
+    /// Whether every actor's timers have their full duration left at stabilisation.
     pub has_fresh_timers: bool,
 }
 
 impl Goal {
-    /// The same runs, in which no goal is ever due.
+    /// Returns a copy that covers the same runs, but has no goal to reach.
     pub fn never_due(&self) -> Self {
         Self {
             kind: Kind::DeliveriesEnd,
@@ -63,14 +64,14 @@ impl Goal {
     }
 }
 
-/// The masks have a bit for each selected property, unless they say otherwise.
+/// The description of a check. Unless noted otherwise, a mask has a bit for each selected property.
 #[derive(Clone)]
 pub struct Plan {
     pub properties: Properties,
     pub methods: Vec<Method>,
     /// The properties whose witness ends the search.
     pub ending: Mask,
-    /// The safety properties, and all properties that are expected to hold.
+    /// The safety properties, excluding witnesses.
     pub safety: Mask,
     pub expected: Mask,
     /// The safety properties that also cover the runs after stabilisation.
@@ -78,16 +79,17 @@ pub struct Plan {
     pub crashes_max: usize,
     /// Whether the search with durations forgets spent messages.
     pub forgets_in_exchanges: bool,
-    /// Whether the user has declared that the code without a scope ignores the network.
+    /// Whether the user has declared that untyped properties and the boundary ignore the network.
     pub is_declared: bool,
     /// A bit for each of the model's liveness properties that is a *leads to*.
     pub leads_to: Mask,
     /// The sets of actors that stay down for the selected liveness properties. The first is empty.
     pub downs: Vec<Down>,
-    /// The same for safety, which covers the runs of all liveness properties. Those without a
-    /// client share the last of `goals`.
+    /// The sets of actors that stay down in the search for safety, which covers the runs of all
+    /// liveness properties. Properties without a client share the last entry of `goals`.
     pub safety_downs: Vec<Down>,
-    /// If timers have durations: the model's liveness properties, and one without a goal or a client.
+    /// One entry for each liveness property, and a last entry without a goal or a client. Empty if
+    /// timers have no durations.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }
@@ -123,7 +125,7 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
-/// The sets of actors that stay down for these properties, each of which has its index and its sets.
+/// Collects the distinct sets of down actors from pairs of a property's index and its sets.
 fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),
@@ -146,7 +148,7 @@ fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) ->
     all
 }
 
-/// The liveness property with this index. One beyond the last has no client, and no goal.
+/// Describes the liveness property with this index. The index after the last has no goal or client.
 fn goal<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     typed: &mut TypedModel<A, C, H>,

@@ -232,7 +232,7 @@ pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: Hist
     let mut phased = PartialSynchrony::new(Arc::clone(model));
     let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
     let phased = Arc::new(phased);
-    // The `ActorModel` also remembers the last delivery, so it takes the steps again.
+    // Replay the steps on the `ActorModel`, because its states also record the last delivery.
     let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
         let mut own = Run::of(run.initial.actors);
         for (action, _) in run.steps {

@@ -47,7 +47,7 @@ pub fn is_subset(one: &[u32], other: &[u32]) -> bool {
     one.len() <= other.len() && extra.fold(0, |all, word| all | word) == 0
 }
 
-/// A set that is folded to 128 bits. The summary of a subset is a subset.
+/// A set folded into 128 bits. If A is a subset of B, then A's summary is a subset of B's.
 pub type Summary = [u32; 4];
 
 #[inline]

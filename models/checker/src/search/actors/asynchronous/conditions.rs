@@ -1,4 +1,4 @@
-//! Checks that every run stabilises through a tuple with an empty network.
+//! Checks the conditions under which the second phase may start from empty networks only.
 
 use foldhash::{HashMap, HashSet};
 
@@ -9,7 +9,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Why a run may stabilise in another way than from one of these tuples with an empty network.
+    /// Returns a reason if a run may stabilise without reaching one of `tuples` with an empty
+    /// network.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -34,8 +35,8 @@ impl Steps {
         ))
     }
 
-    /// The deliveries and random choices with their images, and their events by number. A choice
-    /// counts as a message that is sent by the step which leaves it pending.
+    /// Lists the deliveries and random choices under all permutations, and the event that each
+    /// number stands for. A choice counts as a message sent by the step that leaves it pending.
     fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {
         let (mut events, mut numbers) = (Vec::new(), HashMap::default());
         let (mut reactions, mut seen, cache) = (Vec::new(), HashSet::default(), &mut self.cache);

@@ -13,7 +13,7 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
-/// More new messages in one tuple suggest that there is no end to them.
+/// If a tuple gains more messages than this, the search assumes that it gains infinitely many.
 const ANSWERS_MAX: u32 = 4096;
 
 /// The number of a [`Step`] in its [`Space`].
@@ -29,7 +29,7 @@ pub struct Step {
 /// The steps that a search may take.
 pub trait Space {
     fn cache(&mut self) -> &mut Cache;
-    /// The steps that receive this envelope, or those that need none.
+    /// The steps that receive `envelope`. For `None`, the steps that need no message in flight.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The histories that may follow a step.
@@ -45,33 +45,33 @@ pub struct Move {
     pub actor: u32,
     pub local: Id,
     pub history: Id,
-    /// The number of a set in [`Moves::sets`].
+    /// The messages that the step sends, as an index into [`Moves::sets`].
     pub sent: u32,
 }
 
-/// All that an actor can do with one inbox.
+/// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
 struct Menu {
-    /// The set of the messages that it can send without changing the tuple.
+    /// The messages that the actor can send without changing the tuple, as an index into `sets`.
     answers: u32,
     moves: Range<u32>,
 }
 
 #[derive(Default)]
 pub struct Moves {
-    /// Whether messages to no actor stay in the network.
+    /// Whether a message stays in the network even if its receiver is not an actor.
     pub keeps_all: bool,
-    /// By slot.
+    /// The envelope that each slot stands for.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
-    /// By permutation and slot.
+    /// The image of each slot, indexed by permutation and then by slot.
     images: Vec<Vec<Option<Slot>>>,
-    /// By actor: the messages to it.
+    /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
-    /// By local state: the messages that it has forgotten.
+    /// The set of messages that are spent in each local state.
     spent: Vec<Vec<u32>>,
     pub sets: Lists,
-    /// By step: the set that it sends.
+    /// The messages that each step sends, as an index into `sets`.
     sent: HashMap<StepId, u32>,
     /// The local state, the history and the inbox of each menu.
     keys: Lists,
@@ -89,7 +89,7 @@ impl Moves {
         }
     }
 
-    /// `None` if the envelope has no effect while it is in flight.
+    /// Returns the envelope's slot, or `None` if the envelope has no effect while in flight.
     fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
         let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
         let is_kept = self.keeps_all || inbox.is_some();
@@ -165,7 +165,7 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // The report needs each timeout, and each violation.
+                // Only plain deliveries are deduplicated: reports need all timeouts and violations.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {
@@ -200,7 +200,7 @@ impl Moves {
         spent.for_each(|it| bits::remove_all(network, it));
     }
 
-    /// Takes every step that only adds messages. Returns whether those steps end.
+    /// Takes every step that only adds messages. Returns whether a fixed point was reached.
     pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
         let messages_max = bits::count(network) + ANSWERS_MAX;
         while bits::count(network) <= messages_max {
@@ -220,7 +220,7 @@ impl Moves {
         false
     }
 
-    /// Lists the moves of a closed state.
+    /// Lists the moves of a state to which `close` has been applied.
     pub fn list(
         &mut self,
         space: &mut dyn Space,

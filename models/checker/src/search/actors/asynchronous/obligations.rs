@@ -1,4 +1,5 @@
-//! Checks a condition of the search from tuples: the trigger of a *leads to* stays true until its goal is.
+//! Checks that the trigger of a *leads to* stays true until its goal is true. The search from
+//! tuples relies on this condition.
 
 use super::subsumption::TupleId;
 use crate::search::actors::ids::network::NONE;
@@ -8,9 +9,9 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 pub struct Obligations {
-    /// Each has only its *leads to* properties, and at least one. The first is empty.
+    /// The sets of down actors that some *leads to* property tolerates. The first set is empty.
     downs: Vec<Down>,
-    /// By tuple: the union of its goals for all `downs`.
+    /// The goals of each tuple, as a union over all `downs`.
     tuples: Vec<Goals>,
     /// The properties whose trigger a step has made false before the goal was true.
     pub dropped: Mask,
@@ -35,8 +36,8 @@ impl Obligations {
         }
     }
 
-    /// A step between known tuples can drop only what is pending in the first and idle in the
-    /// second.
+    /// Whether some property is pending in `from` and idle in `to`. Only then can a step between
+    /// these tuples drop an obligation.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -44,7 +45,7 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Notes a new tuple, and its step to each set of actors that stay down.
+    /// Records a new tuple, and checks whether crashing any set in `downs` drops an obligation.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -55,7 +56,7 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // It may also follow stabilisation, when some actors do not count as running.
+        // A delivery or a choice can also occur after stabilisation, with some actors down.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

@@ -16,7 +16,7 @@ use crate::search::actors::plan::Plan;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
-/// A state, and for a step property the step from it.
+/// The state that shows a property. A step property also has the step from that state.
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
@@ -29,11 +29,11 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// By tuple: its first state, or `None` if the model's own boundary excludes it.
+    /// The first state found for each tuple, or `None` if the model's boundary excludes the tuple.
     pub firsts: Vec<Option<Number>>,
-    /// By step: whether the report knows of it, without and with a change of the history.
+    /// Whether each step has been noted for the report: `[history unchanged, history changed]`.
     is_noted: Vec<[bool; 2]>,
-    /// By property.
+    /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
     pub witnessed: Mask,
     /// The most messages in an expanded state.
@@ -57,7 +57,7 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // A guided search ends too early to verify that hint.
+        // A guided search ends too early to verify the `spent` hint.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -134,15 +134,16 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // Ignoring a boundary only adds states, so one that excludes nothing needs no declaration.
+            // Ignoring a boundary only adds states, so one that excludes nothing needs no
+            // declaration.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Compares the code without a scope on an empty network with that on a full one, and with
-    /// actors down.
+    /// Checks that the boundary and the unscoped properties give the same results with an empty
+    /// network, with a full network, and with actors down.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());

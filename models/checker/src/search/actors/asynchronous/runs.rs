@@ -48,7 +48,8 @@ impl Walk {
             .find(|it| steps.step(*it).event == event)
     }
 
-    /// Takes those of the events that are enabled. `None` if the run leaves the boundary.
+    /// Takes the enabled events and skips the others. Returns `None` if the run leaves the
+    /// boundary.
     fn of(steps: &mut Steps, events: impl Iterator<Item = Event>) -> Option<Self> {
         let mut walk = Self::new(steps);
         for event in events {
@@ -65,7 +66,8 @@ impl Walk {
         Some(walk)
     }
 
-    /// The initial state is its own image, so the image of a run is a run.
+    /// Permutes the run so that its last tuple is canonical. The result is still a run, because the
+    /// initial state is symmetric.
     fn canonicalise(&mut self, cache: &mut Cache) {
         let mut least = cache.group.all().collect();
         cache.keep_least(&self.tuple, &[], &mut least);
@@ -107,8 +109,8 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// A run to a state, and then through `last`. The search is not breadth-first, so this omits
-    /// each step without which the run still ends in a tuple that `is_wanted`.
+    /// Returns a run to a state, followed by `last`. The search is not breadth-first, so the run
+    /// may have needless steps. A step is removed if `is_wanted` still accepts the final tuple.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
@@ -155,8 +157,8 @@ impl Prefix<'_> {
         })
     }
 
-    /// A run that stabilises in the tuple of a state. Unless `is_whole`, only its running actors
-    /// count.
+    /// Returns a run that stabilises in the tuple of state `number`. If `is_whole` is false, only
+    /// the local states of the running actors must match that tuple.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

@@ -53,7 +53,7 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // The boundary may still exclude it.
+            // The step is not marked as taken yet, because the boundary may still exclude it.
             Some(it) if it.local != from => self.spent.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}

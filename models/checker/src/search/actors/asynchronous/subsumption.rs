@@ -1,9 +1,14 @@
-//! The search by subsumption.
+//! The search by subsumption. A state *subsumes* another state if it has the same tuple and a
+//! superset of the messages.
 //!
-//! A delivery removes nothing from a duplicating network, so a state can take every step of one with
-//! the same tuple and fewer messages. Keeping only the maximal states therefore reaches every tuple.
-//! A drop leads to a subsumed state. A crash can be postponed until just before its recovery, so
-//! both are one step.
+//! * **Claim:** a search that keeps only the maximal states reaches every tuple, because a state
+//!   can take every step of the states that it subsumes. A drop leads to a subsumed state. A crash
+//!   can be postponed until just before its recovery, so the two form one step.
+//! * **Condition:** the network duplicates, so a delivery removes no message. The properties and
+//!   the boundary read neither the network nor which actors are down.
+//! * **Check:** `reduced` checks the kind of network. `plan` accepts a property only if its type
+//!   hides the network, or the user declares `ignore_network`. `prefix` tests that declaration on
+//!   empty and full networks and with actors down, which detects most wrong ones, but not all.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -22,10 +27,10 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// One in so many expansions takes the oldest state. A buggy protocol can have infinitely many
-/// states of a low rank, and they must not keep the search from a violation.
+/// Every n-th expansion takes the oldest state. A buggy protocol can have infinitely many states of
+/// a low rank, which would otherwise prevent the search from reaching a violation.
 const OLDEST_EVERY: usize = 32;
-/// Once a state is deeper than this, the space is probably infinite, and the oldest always comes first.
+/// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
 
 /// The number of a canonical tuple, in the order of discovery.
@@ -35,10 +40,10 @@ pub type TupleId = u32;
 struct Node {
     tuple: TupleId,
     depth: u32,
-    /// The position of its messages in [`Subsumption::words`], and their number of words.
+    /// The offset and the length of the state's message set in [`Subsumption::words`].
     start: u32,
     length: u32,
-    /// Whether it is maximal and not yet expanded.
+    /// Whether the state is still maximal and has not been expanded.
     is_open: bool,
 }
 
@@ -72,17 +77,17 @@ impl Parent {
 #[derive(Default)]
 pub struct Subsumption {
     pub moves: Moves,
-    /// Whether each tuple has one state, with the union of its messages. This may add tuples.
+    /// Whether to merge all states of a tuple by uniting their messages. Merging may add tuples.
     pub merges: bool,
-    /// They form a group, and keep the first state.
+    /// The subgroup of permutations that leave the first tuple unchanged.
     permutations: Permutations,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
     nodes: Vec<Node>,
-    /// By state: its parent, and the step from there.
+    /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// By orbit of a local state or a history: its changes on the first way to it.
+    /// For each orbit of local states or histories, the number of changes on the first path to it.
     ranks: HashMap<u32, u32>,
     /// The lowest rank comes first, and then the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -100,7 +105,7 @@ pub struct Subsumption {
 }
 
 impl Subsumption {
-    /// The first state becomes the candidate.
+    /// Creates a search whose candidate is the given initial state.
     pub fn new(cache: &mut Cache, mut moves: Moves, (tuple, envelopes): (&[Id], &[Id])) -> Self {
         let mut search = Self {
             network: moves.set_of(cache, envelopes),
@@ -163,7 +168,7 @@ impl Subsumption {
         is_new
     }
 
-    /// Expands the candidate's tuple after those with a smaller distance.
+    /// Raises the rank of the candidate's tuple, so that nearer tuples are expanded first.
     pub fn set_distance(&mut self, distance: u16) {
         let rank = &mut self.antichains[self.id as usize].rank;
         *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
@@ -245,7 +250,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // Closing may have found spent messages.
+        // `close` may have removed spent messages, so the candidate may now be subsumed.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }
@@ -308,7 +313,7 @@ impl Subsumption {
         self.tuples.is_full() || self.words.len() > (u32::MAX / 2) as usize
     }
 
-    /// Frees all that only further expansions would need.
+    /// Frees the memory that is needed only to expand further states.
     pub fn finish(&mut self) {
         (
             self.moves,

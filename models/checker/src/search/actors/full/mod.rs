@@ -18,7 +18,7 @@ mod timed;
 use stepper::ActorStepper;
 pub use timed::explore_timed;
 
-/// Has the counts and verdicts of [`explore_model`].
+/// Searches on ids where possible. The counts and verdicts equal those of [`explore_model`].
 pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
     parts @ (model, properties, fairness): Parts<'_, ActorModel<A, C, H>>,
     settings: &Settings<'_>,
@@ -34,7 +34,7 @@ pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
         let tables = Tables::default();
         let stepper = || ActorStepper::new(parts, &tables);
         let found = explore_with(model, properties, fairness, settings, &stepper);
-        // The stepper has another order of actions, so it cannot name the one that panicked.
+        // After a panic, search again: the stepper reorders actions, so it cannot name the cause.
         if found.panic.is_none() {
             return found;
         }

@@ -42,9 +42,9 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     fairness: &'a [Fairness<ActorModel<A, C, H>>],
     open: Vec<usize>,
     parts: Mirrors<A, H>,
-    /// By local state, history and input. `None` if the model takes no step.
+    /// The cached outcome for each local state, history and input. `None` means no step.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
-    /// By local state: the positions of its actions in `listed`. The crash or recovery is first.
+    /// The range of each local state's actions in `listed`. The crash or recovery comes first.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
     classes: HashMap<Input, Option<ClassName>>,
@@ -52,7 +52,7 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     typed: Option<Typed<A, H>>,
     /// The successor that is being built.
     next: Vec<Id>,
-    /// Each candidate is its length and its ids.
+    /// The candidate states, each stored as its length followed by its ids.
     candidates: Vec<Id>,
 }
 

@@ -1,5 +1,6 @@
-//! Liveness with durations if the search from tuples does not apply. It visits every state before
-//! stabilisation, and starts `timed` from each way to stabilise, with the messages in flight.
+//! Checks liveness with durations when the search from tuples does not apply. This search visits
+//! every state before stabilisation, and starts `timed` from each stabilising step, with the
+//! messages that are in flight.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -23,12 +24,12 @@ use crate::search::actors::verdicts::replay;
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 
-/// The states before stabilisation, in breadth-first order. An [`Origin`] is the number of one, with the
-/// position of an action.
+/// The states before stabilisation, in breadth-first order. An [`Origin`] holds the number of a
+/// state and the index of one of its actions.
 struct States<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     all: Mirror<State<A, H>>,
-    /// By state: the step to it.
+    /// The step that first reached each state.
     origins: Vec<Option<Origin>>,
 }
 
@@ -195,7 +196,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         parts,
         facts: Facts::default(),
     };
-    // Safety that holds so far still has to hold after stabilisation.
+    // A safety property that holds so far must also be checked after stabilisation.
     let unfinished =
         (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
     own.extend(unfinished.map(|it| it.property));

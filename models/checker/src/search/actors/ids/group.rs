@@ -11,26 +11,26 @@ use smallvec::SmallVec;
 use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
-/// A larger group is replaced by a subgroup, which leaves the last actors in their places.
+/// The largest group size. A larger group is replaced by a subgroup that fixes the last actors.
 const ORDER_MAX: usize = 720;
 
 /// The number of a permutation in its [`Group`].
 pub type Permutation = u16;
 pub const IDENTITY: Permutation = 0;
 
-/// By actor: the actor that takes its place.
+/// The image of each actor under a permutation.
 type Map = SmallVec<[usize; 16]>;
 
 /// A swap or a rotation within one set of interchangeable actors.
 pub struct Generator {
     pub number: Permutation,
-    /// The index of that set.
+    /// The index of the set that the generator permutes.
     pub set: usize,
     pub map: IdPermutation,
 }
 
 pub struct Group {
-    /// The identity and the generators come first. Each other is a generator times an earlier one.
+    /// The identity, then the generators, then the products of a generator and an earlier entry.
     maps: Vec<Map>,
     inverses: Vec<Permutation>,
     products: Vec<Permutation>,
@@ -46,7 +46,7 @@ fn product(outer: &[usize], inner: &[usize]) -> Map {
 }
 
 impl Group {
-    /// The sets are sorted and disjoint.
+    /// Builds the group that permutes each of `sets`, which must be sorted and disjoint.
     pub fn new(actors: usize, sets: &[&[usize]]) -> Self {
         let (mut generators, mut order) = (Vec::new(), 1);
         for (index, set) in sets.iter().enumerate() {
@@ -98,7 +98,7 @@ impl Group {
         0..self.order() as Permutation
     }
 
-    /// An id that is no actor's stays.
+    /// The image of an actor. An id that belongs to no actor maps to itself.
     #[inline]
     pub fn actor(&self, actor: usize, by: Permutation) -> usize {
         *self.maps[usize::from(by)].get(actor).unwrap_or(&actor)
@@ -109,7 +109,7 @@ impl Group {
         self.inverses[usize::from(of)]
     }
 
-    /// First `inner`, and then `outer`.
+    /// The permutation that applies `inner` first and `outer` second.
     #[inline]
     pub fn product(&self, outer: Permutation, inner: Permutation) -> Permutation {
         self.products[usize::from(outer) * self.order() + usize::from(inner)]

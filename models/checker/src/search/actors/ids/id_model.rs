@@ -31,9 +31,9 @@ pub enum Part {
 /// The cause of an actor's step.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Input {
-    /// The id is an envelope's.
+    /// Holds the id of an envelope.
     Deliver(Id),
-    /// The ids are those of actions.
+    /// `Timeout` and `Choose` hold the id of an action.
     Timeout(Id),
     Choose(Id),
     /// A crash, and then the recovery.
@@ -49,12 +49,12 @@ pub struct Outcome {
     pub local: Id,
     /// The envelopes, in the order in which the actor sends them.
     pub sent: SmallVec<[Id; 4]>,
-    /// If timers have durations: the sorted timeouts of those that the step starts or restarts.
+    /// The sorted timeout ids of the timers that the step sets. Empty if timers have no durations.
     pub set: SmallVec<[Id; 4]>,
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
     pub is_within_bound: bool,
-    /// The step properties that it violates.
+    /// The step properties that the step violates.
     pub violated: Mask,
 }
 
@@ -85,14 +85,14 @@ impl Record {
 /// What the liveness properties say about the running actors.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub struct Goals {
-    /// The goal is false. In a *leads to*, the trigger is also true.
+    /// The properties whose goal is false and whose trigger, if they have one, is true.
     pub pending: Mask,
-    /// Both the trigger and the goal of a *leads to* are false.
+    /// The *leads to* properties whose trigger and goal are both false.
     pub idle: Mask,
 }
 
 impl Goals {
-    /// Only those of these properties.
+    /// Restricts both masks to `properties`.
     pub fn of(self, properties: Mask) -> Self {
         Self {
             pending: self.pending & properties,
@@ -117,7 +117,7 @@ pub trait IdModel: Send {
     fn recorded(&mut self, history: Id, record: Record) -> Id;
     /// Whether a record changes any history that has an id.
     fn changes_some_history(&self, record: Record) -> bool;
-    /// By list of records and by history: the history that follows, if it has an id already.
+    /// Applies each list of records to each known history. A result without an id is `None`.
     fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
@@ -138,7 +138,7 @@ pub trait IdModel: Send {
 
     fn is_postponed(&self, timeout: Id) -> bool;
     fn is_spent(&self, local: Id, envelope: Id) -> bool;
-    /// `None` if the model lets every timer fire.
+    /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
     /// Whether a tuple with envelopes is within the boundary, and the `open` properties that it

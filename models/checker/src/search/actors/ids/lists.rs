@@ -8,11 +8,11 @@ const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Default)]
 pub struct Lists {
-    /// Each list is its number, its length and its ids, so that a lookup reads one place.
+    /// Stores each list as its number, its length and its ids, so that a lookup reads one place.
     words: Vec<Id>,
-    /// By number: the position in `words`.
+    /// The position of each list in `words`.
     starts: Vec<u32>,
-    /// The hash and the position of each list. With the hash, the table grows without reading them.
+    /// The hash and the position of each list. Storing the hash avoids reading lists on a resize.
     table: HashTable<(u32, u32)>,
 }
 
@@ -21,7 +21,7 @@ fn hash(list: &[Id]) -> u32 {
     (list.iter().fold(list.len() as u64, mix) >> 32) as u32
 }
 
-/// The table uses both the lowest and the highest bits.
+/// Repeats the hash in both halves, because the table uses both the lowest and the highest bits.
 fn widened(hash: u32) -> u64 {
     u64::from(hash) << 32 | u64::from(hash)
 }

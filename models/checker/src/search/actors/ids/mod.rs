@@ -1,8 +1,8 @@
 //! The model's values as ids.
 //!
-//! Millions of states share a few thousand local states, envelopes and histories. Each of these gets
-//! an id, by `==`. The searches call the model only through a [`Cache`], so they are compiled once
-//! for all models.
+//! Millions of states share a few thousand local states, envelopes and histories. Each of these
+//! gets an id, by `==`. The searches call the model only through a [`Cache`], so they are compiled
+//! once for all models.
 
 use std::sync::{Arc, Mutex};
 
@@ -36,9 +36,9 @@ use table::Id;
 
 #[derive(Default)]
 struct Steps {
-    /// By local state and input. `None` if the model takes no step.
+    /// The cached outcome for each local state and input. `None` means no step.
     known: HashMap<(Id, Input), Option<Arc<Outcome>>>,
-    /// Most steps share their outcome with others.
+    /// The distinct outcomes, which are interned because most steps share an outcome.
     outcomes: HashSet<Arc<Outcome>>,
 }
 
@@ -51,12 +51,12 @@ pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
     &mut list[index as usize]
 }
 
-/// One thread's access to a model. It compares each result with those of the interchangeable actors.
+/// One thread's cached access to a model. Each new result is checked for symmetry.
 pub struct Cache {
     pub model: Box<dyn IdModel>,
     pub group: Arc<Group>,
     pub properties: Arc<Properties>,
-    /// All threads share them.
+    /// The step cache, which all threads share.
     steps: Arc<Mutex<Steps>>,
     records: HashMap<(Id, Record), Id>,
     orbits: Orbits,
@@ -78,7 +78,8 @@ impl Cache {
         }
     }
 
-    /// A cache with the same ids for another thread, which evaluates only these state properties.
+    /// Returns a cache with the same ids for another thread, limited to the `wanted` state
+    /// properties.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),

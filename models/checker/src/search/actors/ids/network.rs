@@ -1,7 +1,7 @@
 //! The layout of a state, and Stateright's three networks on ids.
 //!
-//! A state is its history, the last delivered envelope, the local state of each actor, and then each
-//! copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
+//! A state is its history, the last delivered envelope, the local state of each actor, and then
+//! each copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
 //! ordered, and otherwise their hash. The first envelope of each rank is deliverable.
 
 use std::hash::Hash;
@@ -32,7 +32,7 @@ impl Kind {
         }
     }
 
-    /// Adds an envelope to those from `first` on.
+    /// Adds an envelope to the network, which is stored in `state[first..]`.
     #[inline]
     pub fn send(self, state: &mut Vec<Id>, first: usize, sent: Id, rank: impl Fn(Id) -> u128) {
         let (in_flight, own) = (&state[first..], rank(sent));

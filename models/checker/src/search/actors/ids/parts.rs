@@ -14,7 +14,7 @@ use super::table::{Id, Mirror, Table};
 use crate::search::actors::model::span::Span;
 use crate::search::actors::model::types::{Action, History};
 
-/// All that a state holds about one actor.
+/// One actor's part of a global state.
 #[derive_where(Clone, Hash, PartialEq)]
 pub struct Local<A: Actor> {
     pub actor: usize,
@@ -23,7 +23,7 @@ pub struct Local<A: Actor> {
     pub is_crashed: bool,
     pub choices: RandomChoices<A::Random>,
     pub storage: Option<A::Storage>,
-    /// The range of each timer, in their order. It is empty unless the timers have durations.
+    /// The range of each timer, sorted by timer. Empty unless the timers have durations.
     pub spans: Vec<(A::Timer, Span)>,
 }
 
@@ -117,7 +117,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
         (self.network).send(state, self.in_flight, envelope, |it| self.rank(it));
     }
 
-    /// Every copy in a network. Stateright's `iter_all` does not terminate on an ordered one.
+    /// Lists every message copy. Stateright's `iter_all` never terminates on an ordered network.
     pub fn copies(&mut self, network: &Network<A::Msg>) -> Vec<Id> {
         let mut ids = Vec::new();
         let mut add =

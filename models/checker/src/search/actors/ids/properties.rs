@@ -1,4 +1,5 @@
-//! Evaluates properties on ids. A property with a scope is evaluated once for each distinct argument.
+//! Evaluates properties on ids. A property with a scope is evaluated once for each distinct
+//! argument.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub struct Properties {
     pub names: Vec<&'static str>,
     /// The names of all of the model's liveness properties.
     pub liveness: Vec<&'static str>,
-    /// Each with the bit of its property.
+    /// Each clause, paired with the bit of the property that it belongs to.
     pub clauses: Vec<(Mask, Clause)>,
     /// The state properties that have no clause.
     pub unscoped: Mask,
@@ -31,21 +32,22 @@ pub struct Properties {
 type Class = u32;
 
 pub struct Views {
-    /// The clauses that have a view, and those of the history alone.
+    /// The clauses that read a view of an actor. The clauses in `of_history` read only the history.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
     /// The index of each [`Clause::Every`] in `of_actors`, with its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// By local state: the id of its views, and its class.
+    /// For each local state, the id of its views and the id of its class.
     of_locals: Vec<[Option<Id>; 2]>,
     /// The id of a class's views under each permutation.
     classes: Lists,
-    /// The properties that a history, a class with a history, and a pair of classes show.
+    /// These three fields cache the properties shown by a history, by a class together with a
+    /// history, and by a pair of classes.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
-    /// By the class of each actor, and the history.
+    /// Caches the properties that joint clauses show, keyed by all actors' classes and the history.
     joint: HashMap<(Tuple, Id), Mask>,
     /// Whether a class satisfies the [`Clause::Every`] with this index.
     satisfied: HashMap<(Class, usize), Mask>,
@@ -82,7 +84,7 @@ impl Views {
     }
 }
 
-/// The properties of the clauses that `shows` accepts. It also receives each clause's index.
+/// Returns the properties that have a clause for which `shows(index, clause)` is true.
 fn shown(clauses: &[(Mask, Clause)], shows: impl Fn(usize, &Clause) -> bool) -> Mask {
     let shown = clauses
         .iter()
@@ -205,8 +207,8 @@ impl Cache {
         })
     }
 
-    /// The scoped properties that a tuple shows. It may omit those that the tuple `before` shows,
-    /// which is empty if there is none.
+    /// Returns the scoped properties that `tuple` shows. The result may omit properties that its
+    /// predecessor `before` already shows. `before` is empty if there is no predecessor.
     pub fn shown_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
         let (history, mut shown) = (tuple[HISTORY], 0);
         let is_new_history = before.get(HISTORY) != Some(&history);
@@ -256,7 +258,7 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // Ignoring the boundary in an image only adds states.
+        // The images need no check here: ignoring the boundary for them can only add states.
         if open == 0 && own.0 {
             return own;
         }

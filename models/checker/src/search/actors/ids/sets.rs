@@ -20,7 +20,7 @@ pub const SET: Id = 1 << 31;
 #[derive(PartialEq)]
 struct Set {
     part: Part,
-    /// It combines the members' hashes, which also order them.
+    /// The combined hash of the members. The members are sorted by their own hashes.
     hash: u64,
     members: Arc<[Id]>,
 }
@@ -33,17 +33,18 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// By local state or set: the number of a list in `classes`.
+    /// Maps a local state or a set to the list of its members' classes, as an index into `classes`.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// The properties that a set of histories, a list with such a set, and a pair of lists show.
+    /// These three fields cache the properties shown by a set of histories, by a list of classes
+    /// together with such a set, and by a pair of lists.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
 }
 
 impl Sets {
-    /// With `shared`, the same sets have the same ids in both.
+    /// If `shared` is given, the new value uses the same ids for sets as `shared` does.
     pub fn new(shared: Option<&Self>) -> Self {
         Self {
             table: shared.map_or_else(|| Mirror::of(&Arc::default()), |it| it.table.clone()),
@@ -76,7 +77,7 @@ impl Cache {
         })
     }
 
-    /// The members of a set, or else the value itself.
+    /// Returns the members of a set. An id that is not a set is treated as a singleton.
     pub fn members(&self, id: Id) -> Arc<[Id]> {
         match id.checked_sub(SET) {
             Some(set) => Arc::clone(&self.sets.table.get(set).members),
@@ -125,8 +126,8 @@ impl Cache {
         })
     }
 
-    /// The scoped properties that some choice of a member from each set shows. It omits the clauses
-    /// that read all actors jointly.
+    /// Returns the scoped properties that are shown for some choice of one member from each set.
+    /// Clauses that read all actors jointly are skipped.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

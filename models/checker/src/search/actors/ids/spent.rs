@@ -1,9 +1,9 @@
-//! Spent messages, which the searches forget.
+//! The searches forget *spent* messages, which their receiver will ignore from now on.
 //!
-//! * **Claim:** forgetting a message changes no tuple that a run can reach.
-//! * **Condition:** the message has no effect in a local state for which it is declared spent, and it
-//!   stays spent after every step from there.
-//! * **Check:** [`Spent::check`], once the search has found all steps.
+//! * **Claim:** forgetting a spent message does not change the set of reachable tuples.
+//! * **Condition:** the message has no effect in a local state for which it is declared spent, and
+//!   it stays spent after every step from that state.
+//! * **Check:** [`Spent::check`] verifies both parts once the search has found all steps.
 
 use foldhash::HashMap;
 
@@ -14,11 +14,11 @@ use crate::search::actors::Declined;
 
 #[derive(Default)]
 pub struct Spent {
-    /// By local state and envelope.
+    /// Whether each pair of a local state and an envelope is declared spent.
     is_declared: HashMap<(Id, Id), bool>,
     /// The pairs that are declared spent, in the order in which the search has met them.
     pairs: Vec<(Id, Id)>,
-    /// By local state.
+    /// The successors of each local state, each with an event that leads to it.
     successors: Vec<Vec<(Id, Event)>>,
 }
 

@@ -22,15 +22,15 @@ use super::{Cache, at};
 use crate::search::actors::model::Mark;
 use crate::search::distinct::lock;
 
-/// If a group has more than [`ALWAYS_COMPARED_MAX`] permutations, a search compares this many images
-/// of whole tuples. It then compares only one tuple in [`SAMPLE_EVERY`] with its images.
+/// If a group has more than [`ALWAYS_COMPARED_MAX`] permutations, a search compares this many
+/// images of whole tuples. It then compares only one tuple in [`SAMPLE_EVERY`] with its images.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
 
 pub type Permutations = SmallVec<[Permutation; 24]>;
 
-/// By value and generator.
+/// The image of each value under each generator.
 type Renamed = HashMap<(Part, Id, Permutation), Id>;
 
 /// A local state and an input, with the outcome.
@@ -39,15 +39,16 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// The images of the values that one thread has met.
 #[derive(Default)]
 pub struct Orbits {
-    /// By [`table`] and id: the position of its orbit, and its permutation from the orbit's first value.
+    /// For each value, the position of its orbit in `images`, and the permutation that maps the
+    /// orbit's first value to it. Indexed by [`table`] and then by id.
     places: [Vec<Option<(u32, Permutation)>>; 8],
-    /// Each with its hash.
+    /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
-    /// All threads share them.
+    /// The cache of renamed values, which all threads share.
     renamed: Arc<Mutex<Renamed>>,
     /// The number of calls of [`Cache::compared`].
     tuples: usize,
-    /// The timeouts whose images have this mark.
+    /// The marks that have already been recorded for a timeout and all of its images.
     pub noted: HashSet<(Mark, Input)>,
 }
 
@@ -67,7 +68,7 @@ impl Orbits {
 }
 
 impl Cache {
-    /// Closes a value under the generators. Two ways to one permutation must give the same image.
+    /// Computes a value's orbit, and checks that equal products of generators give equal images.
     #[cold]
     fn learn_orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let group = Arc::clone(&self.group);
@@ -98,7 +99,7 @@ impl Cache {
         (first, IDENTITY)
     }
 
-    /// A number for a value's orbit, and the value's permutation from the first of that orbit.
+    /// Returns the id of a value's orbit, and the permutation from the orbit's first value to it.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let known = self.orbits.places[table(part, id)]
@@ -146,7 +147,7 @@ impl Cache {
         image
     }
 
-    /// Whether each permutation maps these envelopes to themselves.
+    /// Whether this multiset of envelopes is invariant under every permutation.
     pub fn is_closed(&mut self, envelopes: &[Id]) -> bool {
         self.group.others().all(|by| {
             let images = envelopes
@@ -156,7 +157,7 @@ impl Cache {
         })
     }
 
-    /// Keeps the permutations that make a tuple least. The actors in `down` come last.
+    /// Keeps in `among` the permutations that give the least image. Actors in `down` sort last.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -183,7 +184,7 @@ impl Cache {
         }
     }
 
-    /// The permutations under which the next function of a whole tuple is compared.
+    /// The permutations under which to check the next whole tuple. Empty if the sample skips it.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -208,7 +209,7 @@ impl Cache {
         image
     }
 
-    /// Takes a step, and then each of its other images.
+    /// Computes a step and all of its images, and checks that their outcomes are symmetric.
     pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<[KnownStep; 6]> {
         let mut all = SmallVec::<[KnownStep; 6]>::new();
         for by in self.group.all() {

@@ -12,7 +12,7 @@ use crate::search::fingerprint::{Fingerprint, fingerprint};
 
 pub type Id = u32;
 
-/// By id: a hash that no other value of the table has, and the value.
+/// The hash and the value for each id. Each hash is unique within the table.
 type Rows<T> = Vec<(Fingerprint, Arc<T>)>;
 
 /// The values that all threads share.

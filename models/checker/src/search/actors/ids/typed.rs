@@ -15,7 +15,7 @@ pub struct Typed<A: Actor, H> {
     state: ActorModelState<A, H>,
     /// The ids of `state`.
     ids: Vec<Id>,
-    /// It takes the place of `state` while that is lent.
+    /// A placeholder for `state` while `lend` has moved it out.
     stand_in: Option<ActorModelState<A, H>>,
 }
 

@@ -15,7 +15,7 @@ use crate::search::actors::model::span::{Span, Ticks};
 pub struct Durations {
     pub resolution: Duration,
     pub orders_links: bool,
-    /// The first unusable duration that any step has set, as a sentence.
+    /// The error message for the first unusable duration that a step has set.
     refusal: Arc<OnceLock<String>>,
 }
 
@@ -36,7 +36,7 @@ impl Durations {
         self.refusal.get_or_init(why);
     }
 
-    /// Rounds down.
+    /// Converts a duration to ticks, rounding down.
     pub fn ticks(&self, duration: Duration) -> u64 {
         u64::try_from(duration.as_nanos() / self.resolution.as_nanos()).unwrap_or(u64::MAX)
     }
@@ -77,9 +77,9 @@ impl Durations {
 /// A pending timer.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Clock {
-    /// The range with which it was set.
+    /// The range with which the timer was set.
     pub span: Span,
-    /// It counts down only after stabilisation.
+    /// The remaining time, which counts down only after stabilisation.
     pub left: Span,
 }
 
@@ -92,9 +92,9 @@ impl Clock {
 /// The client of a liveness property, after stabilisation.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Client {
-    /// The index of its property.
+    /// The index of the liveness property that the client belongs to.
     pub property: usize,
-    /// A bit for each envelope that it has sent at this instant, until it has sent all.
+    /// A bit for each envelope that the client has sent at this instant. Cleared once all are sent.
     pub sent: u64,
     pub clock: Clock,
 }
@@ -107,12 +107,12 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// The times of a run so far, in ticks from stabilisation. They affect no step, and do not tell
-/// states apart, so that a run can return to a state.
+/// The times of a run so far, in ticks since stabilisation. They affect no step. Equality and
+/// hashing ignore them, so that a run can return to an earlier state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,
-    /// By liveness property.
+    /// One entry for each liveness property.
     pub waits: Vec<Wait>,
 }
 

@@ -18,8 +18,8 @@ type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 /// A property of the runs that stabilise: see
 /// [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
-/// It reads neither the network nor the history. Before stabilisation, a crashed actor counts as
-/// running, with the state that it had before the crash.
+/// The property reads neither the network nor the history. Before stabilisation, a crashed actor
+/// counts as running, with the state that it had before the crash.
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::liveness`"]
 pub struct Liveness<A: Actor> {
@@ -33,7 +33,7 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) expected: bool,
     pub(in crate::search::actors) deadline: Option<Duration>,
     pub(in crate::search::actors) quantile: Option<(f64, Duration)>,
-    /// The interval and the envelopes.
+    /// The client's retry interval, and the envelopes that it sends.
     pub(in crate::search::actors) client: Option<(Duration, Envelopes<A::Msg>)>,
 }
 
@@ -105,12 +105,12 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Demands that this percentage of the [sampled](crate::ModelCheck::sample) runs reaches the goal
-    /// within a time. The exhaustive search ignores it.
+    /// Requires `percent` of the [sampled](crate::ModelCheck::sample) runs to reach the goal within
+    /// the given time. The exhaustive search ignores this requirement.
     ///
     /// # Panics
     ///
-    /// Unless `percent` is above 0 and below 100.
+    /// If `percent` is not strictly between 0 and 100.
     #[track_caller]
     pub fn quantile(mut self, percent: f64, within: Duration) -> Self {
         assert!(
@@ -128,7 +128,7 @@ impl<A: Actor> Liveness<A> {
     ///
     /// # Panics
     ///
-    /// If the property already has a client, or unless there are 1 to 64 envelopes.
+    /// If the property already has a client, or if the number of envelopes is not from 1 to 64.
     #[track_caller]
     pub fn with_client(
         mut self,

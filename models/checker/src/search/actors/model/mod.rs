@@ -1,6 +1,6 @@
-//! The definition of partial synchrony for an `ActorModel`, as a model whose steps are that model's.
+//! Defines partial synchrony as a model that wraps an `ActorModel` and takes its steps.
 //!
-//! The full search and the Explorers step it, and the search from tuples replays its runs on it.
+//! The full search and the Explorers run this model. The search from tuples uses it for replay.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -63,17 +63,18 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// `None` if the timers take turns.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
-    /// By liveness property: the index of its obligation, if it is a *leads to*.
+    /// The index of each liveness property's obligation. `None` unless the property is a *leads
+    /// to*.
     obligation_of: Vec<Option<usize>>,
     obligations: Vec<Obligation<A, C, H>>,
-    /// Whether a liveness property may read the history. If none does, it ends at stabilisation.
+    /// Whether a liveness property may read the history, which must then grow after stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
-    /// Whether it stabilises at once, with fresh timers.
+    /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether a message is dropped only if that can matter: to stay within the boundary, or because
-    /// it would arrive after stabilisation.
+    /// Whether a message is dropped only if that can matter: to stay within the boundary, or
+    /// because it would arrive after stabilisation.
     omits_drops: bool,
 }
 
@@ -87,7 +88,7 @@ pub struct Phased<S, T> {
     pub(crate) has_history: bool,
     /// The timers that have fired in this round.
     fired: BTreeSet<(Id, T)>,
-    /// For each obligation: whether it was triggered, and its goal has not followed.
+    /// Whether each obligation has been triggered and still awaits its goal.
     pending: Vec<bool>,
     /// The name of the property whose client runs.
     client: Option<&'static str>,
@@ -185,8 +186,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// The same model with fewer runs, for a search that may need no stabilisation, or have no
-    /// property that reads the network.
+    /// Returns the model without the runs that a search does not need. `stabilises` says whether
+    /// the search needs stabilisation, and `hides_network` says that no property reads the network.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -197,7 +198,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The same model, whose runs stabilise only if that is wanted.
+    /// Returns a copy of the model, which never stabilises if `stabilises` is false.
     pub(super) fn stabilising(&self, stabilises: bool) -> Self {
         Self {
             stabilises: self.stabilises && stabilises,
@@ -250,7 +251,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             && Model::within_boundary(&*self.model, actors)
     }
 
-    /// A state before stabilisation, for the properties of states and steps.
+    /// Wraps `actors` as a state before stabilisation, so that properties can be evaluated on it.
     pub(super) fn unstable(actors: ActorModelState<A, H>) -> State<A, H> {
         Phased {
             actors,
@@ -381,7 +382,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         matches!(mark, Mark::Taken | Mark::Changed).then_some(next)
     }
 
-    /// Drops the messages whose receiver is down, or is no actor.
+    /// Drops the messages whose receiver is down or is not an actor.
     fn without_undeliverable(&self, mut actors: ActorModelState<A, H>) -> ActorModelState<A, H> {
         loop {
             let is_absent = |id: Id| actors.crashed.get(usize::from(id)) != Some(&false);
@@ -477,7 +478,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     next
                 }
                 None => {
-                    // A timer fires again only after all that are due, and so begins the next round.
+                    // A timer fires again only after all due timers have fired. That starts a new
+                    // round.
                     if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
                         && !fired.insert((*id, timer.clone()))
                     {

@@ -24,7 +24,7 @@ const ROUNDS: &str =
 /// One case of a *leads to*.
 #[derive_where(Clone)]
 pub struct Obligation<A: CheckableActor, C, H: History> {
-    /// `None` if the goal is due once, from the start.
+    /// `None` if the obligation is triggered only once, in the initial state.
     trigger: Option<OnState<PartialSynchrony<A, C, H>>>,
     goal: OnState<PartialSynchrony<A, C, H>>,
 }
@@ -119,8 +119,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         }
     }
 
-    /// A property of the `ActorModel`. Safety covers the states before stabilisation, unless it is
-    /// in [`Self::throughout`]. Liveness covers the runs in which all actors recover.
+    /// Converts a property of the `ActorModel`. A safety property covers only the states before
+    /// stabilisation, unless it is in [`Self::throughout`]. A liveness property covers the runs in
+    /// which all actors recover.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))
@@ -198,7 +199,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         Property::holds(DELIVERIES_END, Condition::infinitely_often(is_over))
     }
 
-    /// `added` has assumptions on the `ActorModel`, which come first.
+    /// Returns the user's `added` fairness assumptions, followed by the default assumptions.
     pub(crate) fn fairness(added: &[Fairness<ActorModel<A, C, H>>]) -> Vec<Fairness<Self>> {
         let deliveries = Distinct::new(Bits64);
         let class = |hash: u128| (hash >> 64) as u64;
@@ -239,8 +240,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         added.iter().cloned().chain(defaults).map(lifted).collect()
     }
 
-    /// Replaces the rounds in the result of [`Self::fairness`]. The durations decide which timer
-    /// fires, so a run only must not stop.
+    /// Replaces the assumption about timer rounds in the result of [`Self::fairness`]. Durations
+    /// decide which timer fires, so fairness only has to ensure that time keeps passing.
     pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
         for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
             *it = Fairness::weak(

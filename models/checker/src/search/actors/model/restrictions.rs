@@ -16,14 +16,16 @@ use crate::search::distinct::lock;
 /// What has happened to a step.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub enum Mark {
-    /// Before stabilisation: it was taken, with or without a change of an actor's state or the history.
+    /// The step was taken before stabilisation, and changed an actor's state or the history.
+    /// `Taken` marks a step that need not have changed either.
     Changed,
     Taken,
-    /// A bound, the boundary or `postpone` has removed it.
+    /// The step was removed by a bound, by the boundary (`Outside`) or by `postpone` (`Postponed`).
     Disabled,
     Outside,
     Postponed,
-    /// After stabilisation: its timer was set, it was taken, or it was not due.
+    /// After stabilisation, the timer was pending, fired (`TakenLater`) or was not due
+    /// (`HeldBack`).
     Pending,
     TakenLater,
     HeldBack,
@@ -39,27 +41,27 @@ impl Mark {
 pub struct Tally<T> {
     /// The marks of each timer.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// The kinds of steps that the bounds have removed, and those that the boundary has.
+    /// The kinds of steps removed by the bounds (index 0) and by the boundary (index 1).
     removed: Mutex<[BTreeSet<String>; 2]>,
     has_changed: AtomicBool,
-    /// The sets of actors with which the full search has stabilised.
+    /// The sets of actors that were down when a run of the full search stabilised.
     pub downs: Mutex<BTreeSet<Vec<Id>>>,
-    /// The *eventually always* properties whose goal it has found false after that.
+    /// The *eventually always* properties whose goal the full search found false in a stable state.
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
 /// The effects of a model's restrictions on a whole search.
 pub struct Restrictions {
-    /// One sentence for each.
+    /// One sentence of the report for each effect.
     pub lines: Vec<String>,
-    /// Whether they have removed every step before stabilisation that changes an actor or the
-    /// history.
+    /// Whether the restrictions removed every step before stabilisation that changes an actor or
+    /// the history.
     pub remove_all: bool,
-    /// The liveness properties that were told to tolerate only empty lists of actors.
+    /// The liveness properties for which every list of tolerated actors was empty.
     pub tolerate_nobody: Vec<&'static str>,
-    /// After the full search: those that tolerate crashes which no run has.
+    /// The properties that tolerate crashes which occur in no run. Valid only after a full search.
     pub lack_crashes: Vec<&'static str>,
-    /// After the full search without durations: those whose goal is never false.
+    /// The properties whose goal is never false. Valid only after a full search without durations.
     pub never_due: Vec<&'static str>,
 }
 
@@ -105,7 +107,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Starts the record again, for another search.
+    /// Clears the recorded marks before another search.
     pub(in crate::search::actors) fn forget_marks(&self) {
         (self
             .tally
@@ -117,7 +119,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.tally.has_changed.store(false, Relaxed);
     }
 
-    /// The effects of the restrictions on all searches of this value so far.
+    /// The effects of the restrictions on all searches of this model so far.
     pub(crate) fn restrictions(&self) -> Restrictions {
         let timers = self
             .tally

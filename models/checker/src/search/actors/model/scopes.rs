@@ -78,8 +78,8 @@ impl Clause {
     }
 }
 
-/// The conditions of an [invariant](crate::ModelCheck::invariant), all of which must hold. `S` is an
-/// actor's state, and `H` is the history.
+/// The conditions of an [invariant](crate::ModelCheck::invariant), all of which must hold. `S` is
+/// an actor's state, and `H` is the history.
 ///
 /// A *view* copies the part of an actor's state that a condition reads. The search evaluates the
 /// condition once for each distinct argument, so a smaller view makes it faster.
@@ -193,11 +193,11 @@ pub struct RoundHints {
 pub struct Scopes {
     /// The properties whose types hide the network and the crashes.
     pub typed: Vec<&'static str>,
-    /// The clauses of those that also have a scope.
+    /// The clauses of the properties that have a scope.
     pub clauses: Vec<(&'static str, Clause)>,
-    /// Whether the user has declared that the others, and the boundary, ignore the network.
+    /// Whether the user has declared that untyped properties and the boundary ignore the network.
     pub is_declared: bool,
-    /// The exceptions to that declaration.
+    /// The properties that read the network even if `is_declared` is set.
     pub reads_network: Vec<&'static str>,
     /// `Some` if the search goes by rounds.
     pub rounds: Option<RoundHints>,

@@ -3,7 +3,7 @@
 /// A time, as a multiple of the model's resolution.
 pub type Ticks = u32;
 
-/// The least and the most ticks until a timer expires. Both are included.
+/// The minimum and maximum number of ticks until a timer expires, both inclusive.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Span {
     pub least: Ticks,

@@ -62,7 +62,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         deadline.is_some() && self.waited(state, property) > deadline
     }
 
-    /// The time of an action from stabilisation, if time passes in it.
+    /// The time since stabilisation at which an action occurs. `None` for an untimed action.
     pub(crate) fn time_of(
         &self,
         state: &State<A, H>,

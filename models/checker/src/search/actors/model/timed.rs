@@ -1,7 +1,7 @@
 //! The steps of [`PartialSynchrony`] if its timers have durations.
 //!
-//! Time passes in whole ticks. All bounds are whole ticks and are included, so this loses no verdict
-//! and no worst case (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
+//! Time passes in whole ticks. All bounds are whole ticks and are included, so this loses no
+//! verdict and no worst case (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ use crate::search::actors::model::types::{Action, CheckableActor, History};
 /// The timers that a step has set, and that are still pending after it. The last range counts.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
-/// The lengths of the waits that are offered: 1, 2, 5, 10, 20 and so on.
+/// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
 pub fn waits(most: Ticks) -> impl Iterator<Item = Ticks> {
     let powers = std::iter::successors(Some(1), |it: &Ticks| it.checked_mul(10));
     let lengths = powers.flat_map(|power| [1, 2, 5].map(|digit| power.checked_mul(digit)));
@@ -43,8 +43,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.durations.as_ref().expect("the model has durations")
     }
 
-    /// The step of the `ActorModel`. That model omits a timeout which only sets its timer again, but
-    /// time would stop there.
+    /// Takes a step of the `ActorModel`. That model omits a timeout which only restarts its timer.
+    /// With durations, such a timeout counts as a step, because time could not advance otherwise.
     pub(super) fn actor_step(
         &self,
         actors: &ActorModelState<A, H>,
@@ -101,8 +101,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         spans.collect()
     }
 
-    /// An actor's pending timers after a step: each with the value from `set`, or else from `kept`.
-    /// The two calls of the handler must agree on which these are.
+    /// Returns an actor's pending timers after a step, with clocks from `set` or else from `kept`.
+    /// Records a refusal if the two calls of the handler have set different timers.
     fn pending_timers(
         &self,
         (after, actor): (&ActorModelState<A, H>, usize),
@@ -210,8 +210,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             .collect()
     }
 
-    /// The actions of a quiescent state after stabilisation. Each timeout is offered at its earliest
-    /// and at its latest time, and waits lead to the times between.
+    /// The actions of a quiescent state after stabilisation. Each timeout is offered at its
+    /// earliest and at its latest time, and waits lead to the times between.
     pub(super) fn timed_actions(
         &self,
         state: &State<A, H>,
@@ -250,7 +250,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))
     }
 
-    /// A timeout or a request of the client, if its time has come.
+    /// Fires a timer or delivers a client's request. Returns `None` if it is too early for that.
     pub(super) fn fire(
         &self,
         state: &State<A, H>,
@@ -324,7 +324,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         states.iter().any(has_one)
     }
 
-    /// Whether time may pass in a state.
+    /// Returns the clocks if time may pass, which requires a stable and quiescent state.
     pub(super) fn idle_clocks(state: &State<A, H>) -> Option<&Clocks<A::Timer>> {
         let clocks = state.clocks.as_deref();
         clocks.filter(|_| state.is_stable && is_quiescent(&state.actors))

@@ -38,11 +38,12 @@ impl<H: Clone + Debug + Hash + PartialEq + Send + Sync> History for H {}
 
 pub type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
 
-/// Takes an actor's steps in one sampled run. It has a state and a timer that no property sees.
+/// Runs an actor in one sampled run. A host has its own state and timer, hidden from properties.
 ///
 /// This trait is public for `quorate-actors`, and may change in any release.
 pub trait Host<A: Actor> {
-    /// Handles an action, or else its own timeout. Returns a duration if it sets its timer.
+    /// Handles an action, or the host's timeout if `action` is `None`. Returns a duration to set
+    /// the host's timer.
     fn step(
         &mut self,
         state: &mut Cow<'_, A::State>,
@@ -50,6 +51,6 @@ pub trait Host<A: Actor> {
         out: &mut Out<A>,
     ) -> Option<Duration>;
 
-    /// Its timer, as a run shows it.
+    /// The label of the host's timer in a printed run.
     fn timer(&self) -> &'static dyn Debug;
 }

@@ -1,8 +1,8 @@
 //! Looks for a real run that shows a suspected property.
 //!
-//! The starts that led to the suspect are searched again, which gives each of their tuples a distance
-//! from it. The ordinary search, with whole states and the real network, then expands the nearest
-//! states first.
+//! A *suspect* is a tuple or step of the search by rounds that may show a property. The starts that
+//! led to it are searched again, to compute each tuple's distance from the suspect. The ordinary
+//! search, with whole states and the real network, then expands the nearest states first.
 
 use std::collections::VecDeque;
 
@@ -29,24 +29,25 @@ use crate::search::synchronous::Mask;
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
-/// The end of the way through one round.
+/// The end of the path through one round.
 pub enum Target<'a> {
     /// A start of the next round.
     Start(&'a [Id]),
     Property(usize),
 }
 
-/// A tuple's distance from the suspect, its next step, and whether that takes a pooled message.
+/// A tuple's distance from the suspect, its next step, and whether the step uses a pooled message.
 type Way = (u16, Option<(Step, bool)>);
 
-/// The ways of each round, by [`signature`]. The last round comes first.
+/// The paths to the suspect in each round, keyed by [`signature`]. The last round comes first.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, Way>)>,
     farthest: u16,
 }
 
-/// What a tuple of a round shares with the real tuples that it stands for, and with their images.
+/// A key that is equal for a tuple of a round, the real tuples that it stands for, and their
+/// images.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -59,7 +60,7 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Adds the ways from a start to its target. Earlier rounds must be added later.
+    /// Adds the paths from a start to its target. Rounds must be added from last to first.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,
@@ -108,7 +109,7 @@ impl Guide {
                     queue.push_back((id, self.farthest, None));
                 }
             }
-            // The first way may be no real run, so the search goes on for a while.
+            // The first path may not be a real run, so the search continues for a while.
             if !queue.is_empty() {
                 expansions_max = expansions_max.min(2 * own.search.expanded + CHUNK);
             }
@@ -138,7 +139,7 @@ impl Guide {
         Ok(())
     }
 
-    /// A real run that shows the property, or else the place where the guide has misled the search.
+    /// Returns a real run that shows the property, or else describes where the search got stuck.
     pub fn follow(
         &self,
         worker: &mut Worker,

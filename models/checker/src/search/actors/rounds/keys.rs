@@ -1,4 +1,4 @@
-//! The model's hints on ids, and the members of each key.
+//! Evaluates the user's round and key functions on ids, and groups values by their keys.
 
 use std::sync::Arc;
 
@@ -15,14 +15,14 @@ use crate::search::erased::ErasedState;
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
-    /// Each key with its actor. That of a history has none.
+    /// The interned keys, each with its actor. The key of a history has no actor.
     values: Mirror<(Option<usize>, ErasedState)>,
-    /// By [`Part`] and id.
+    /// The cached key of each value, indexed by [`Part`] and then by id.
     keys: [Vec<Option<Id>>; 2],
     rounds: Vec<Option<Round>>,
 }
 
-/// A tuple of `convert` of the history and of each local state.
+/// Applies `convert` to the history and to each local state of a tuple.
 pub fn map_tuple(tuple: &[Id], mut convert: impl FnMut(Part, Id) -> Id) -> Tuple {
     let mut result = Tuple::from_slice(&[convert(Part::History, tuple[HISTORY]), NONE]);
     result.extend(locals(tuple).iter().map(|it| convert(Part::Local, *it)));
@@ -86,7 +86,7 @@ impl Keys {
             .collect()
     }
 
-    /// By key: the set of its members. `values` must be closed under the permutations.
+    /// Maps each key to the set of values with that key. `values` must be closed under permutation.
     pub fn members(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> HashMap<Id, Id> {
         let (sets, group) = (
             HashSet::from_iter(self.split(cache, part, values)),

@@ -1,13 +1,15 @@
-//! Safety, one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has the proof.
+//! Safety, one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has the
+//! proof.
 //!
 //! * **Claim:** the search meets every reachable tuple, as a member of a tuple of sets. It may meet
 //!   others too, so a property counts as shown only once a real run shows it.
-//! * **Conditions:** no step lowers a round (`pool`), recording commutes across rounds (`recording`),
-//!   and permutations preserve rounds and keys (`keys`). Each is checked in the module named.
+//! * **Conditions:** no step lowers a round (`pool`), recording commutes across rounds
+//!   (`recording`), and permutations preserve rounds and keys (`keys`). Each is checked in the
+//!   module named.
 //!
-//! A *start* has the set of all earlier states with some key for each actor, and for the history.
-//! `start` searches it with the `steps` of one round, and the keys that it reaches are starts of the
-//! next round. `pass` drives the rounds, and `confirm` looks for the real runs.
+//! A *start* is a tuple of sets: for each actor and for the history, all values from earlier rounds
+//! that share one key. `start` searches from it with the `steps` of one round. The keys reached
+//! form the starts of the next round. `pass` drives the rounds, and `confirm` looks for real runs.
 
 mod confirm;
 mod keys;
@@ -34,7 +36,8 @@ use steps::Worker;
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Merges the messages of each tuple first. If that leaves a suspect, it searches again without.
+/// Searches with the messages of each tuple merged. If a suspect remains unconfirmed, searches
+/// again without merging.
 pub fn search(
     cache: &Cache,
     (plan, hints): (&Plan, &RoundHints),

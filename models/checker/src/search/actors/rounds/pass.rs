@@ -1,4 +1,4 @@
-//! Searches the rounds in order. It returns to an earlier round whenever the pool gives that a new step.
+//! Searches the rounds in order, and repeats an earlier round if the pool enables a new step in it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -30,12 +30,12 @@ const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
-/// More returns to one round suggest that pooled messages cause new ones without end.
+/// If a round is repeated more often, pooled messages probably keep causing new messages forever.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
     findings: Vec<Finding<Script>>,
-    /// The properties whose findings may still change, and those that have a witness.
+    /// The properties whose findings may still change.
     pub open: Mask,
     witnessed: Mask,
     progress: Progress,
@@ -126,7 +126,7 @@ pub struct Pass<'a> {
     layers: Vec<Layer>,
     /// The properties that have had a suspect without a real run.
     unconfirmed: Mask,
-    /// By property: its suspects in this round.
+    /// The number of suspects of each property in this round.
     suspects: [usize; Mask::BITS as usize],
 }
 
@@ -279,8 +279,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Returns the reason to stop the whole search. The results of starts are taken in order, so they
-    /// do not depend on the number of threads.
+    /// Returns the reason to stop the whole search. The results of starts are taken in order, so
+    /// they do not depend on the number of threads.
     fn search_round(
         &mut self,
         workers: &mut [Worker],
@@ -334,8 +334,8 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// A round with a bug can be huge. A start therefore stops at the first suspect of an invariant,
-    /// and so do all later starts.
+    /// Searches a batch of starts. A round with a bug can be huge, so the search of a start stops
+    /// at the first suspected violation, and the searches of all later starts stop too.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -383,7 +383,7 @@ impl<'a> Pass<'a> {
         })
     }
 
-    /// Adds all that one thread has met in a round.
+    /// Merges the states, messages and effects that one thread has found in a round.
     fn absorb(&mut self, steps: RoundSteps<'_>) {
         let (cache, round) = (&mut steps.worker.cache, Some(steps.round));
         for (step, _) in &steps.all {
@@ -410,8 +410,8 @@ impl<'a> Pass<'a> {
             .absorb(cache, steps.recorder, steps.round, &effects);
     }
 
-    /// Looks for a real run through a start. Of a round's suspects, it tries the first, the second,
-    /// the fourth, and so on.
+    /// Looks for a real run through a start. Only the 1st, 2nd, 4th, 8th, ... suspects of a round
+    /// are tried.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

@@ -15,7 +15,7 @@ use crate::search::subsumption::map_chunks;
 
 const CHUNK: usize = 16;
 
-/// The rounds in which a message has been sent. An initial message counts for many.
+/// The rounds in which a message has been sent. An initial message counts as `Many`.
 #[derive(Clone, Copy, PartialEq)]
 enum Sent {
     Never,
@@ -31,7 +31,7 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// By [`Part`]: the first round of each local state and history. The initial ones have none.
+    /// The first round of each value, indexed by [`Part`]. The round of an initial value is `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One local state of each orbit, and whether [`Self::close`] has seen it.
     orbits: Vec<(Id, bool)>,
@@ -93,13 +93,13 @@ impl Pool {
         inboxes
     }
 
-    /// By receiver: the messages of the other rounds.
+    /// Returns, for each receiver, the messages that were sent in rounds other than `round`.
     pub fn messages_for(&self, cache: &Cache, round: Round) -> Vec<Vec<Id>> {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Tries the new pairs of a local state and an input. Returns the rounds that gain a step, apart
-    /// from the one just `searched`. `None` means that a limit has been reached.
+    /// Tries the new pairs of a local state and an input. Returns the rounds that gain a step,
+    /// apart from the one just `searched`. `None` means that a limit has been reached.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

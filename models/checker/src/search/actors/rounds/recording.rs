@@ -1,11 +1,12 @@
 //! Checks that sorting a run by round keeps its history.
 //!
-//! A record is *inert* if it changes no history that the search has met. The search guesses this from
-//! the initial history, and repeats a round if the guess was wrong.
+//! A record is *inert* if it changes no history that the search has met. The search guesses this
+//! from the initial history, and repeats a round if the guess was wrong.
 //!
-//! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`. The
-//! search meets the histories of both `A B` and `A e B`. It therefore suffices that `e` commutes with
-//! each step `f` of `B` at the histories `h` for which `f(h)`, `e(h)` and `f(e(h))` have all been met.
+//! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`.
+//! The search meets the histories of both `A B` and `A e B`. It therefore suffices that `e`
+//! commutes with each step `f` of `B` at the histories `h` for which `f(h)`, `e(h)` and `f(e(h))`
+//! have all been met.
 
 use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
@@ -22,10 +23,10 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// This many pairs of a history and an effect take a few seconds.
+/// Checking this many pairs of a history and an effect takes a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// The records of a step, without the inert ones at both ends.
+/// The records of a step, with leading and trailing inert records removed.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
@@ -111,7 +112,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// Whether the check of commutation fits into memory, and is quick if a limit `has_stopped` the search.
+    /// Whether the commutation check fits into memory. If a limit has already stopped the search,
+    /// the check must also be quick.
     pub fn is_affordable(
         &self,
         histories: usize,

@@ -14,12 +14,12 @@ use crate::search::synchronous::Mask;
 
 pub struct StartSearch {
     pub search: Subsumption,
-    /// The properties that its tuples or steps may show.
+    /// The properties that the tuples or steps found so far may show.
     pub suspected: Mask,
     /// The last expanded state, and its steps with their targets.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// By step.
+    /// Whether each step has already led to a new tuple.
     is_taken: Vec<bool>,
 }
 
@@ -62,8 +62,9 @@ impl StartSearch {
         Ok(true)
     }
 
-    /// A sorted run can cross a boundary that the real run respects, so the search ignores the
-    /// boundary. That only adds states, but may make them endless. This sample detects such a model.
+    /// Fails if the boundary excludes the candidate. The search otherwise ignores the boundary,
+    /// because a sorted run can cross it even if the real run does not. Ignoring it only adds
+    /// states, but possibly infinitely many, so a sample of the candidates is checked here.
     fn check_boundary(
         &self,
         steps: &mut RoundSteps<'_>,

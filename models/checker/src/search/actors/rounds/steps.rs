@@ -50,17 +50,17 @@ impl Worker {
     }
 }
 
-/// An actor that has not entered the round is a set of local states, and has the steps of them all.
-/// A pooled message needs no network, so its delivery counts among the actor's own steps.
+/// The steps of one round. An actor that has not entered the round is represented by a set of local
+/// states, and can take the steps of any member. A pooled message can always be delivered.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,
-    /// By receiver.
+    /// The messages from other rounds, indexed by receiver.
     pub pool: &'a [Vec<Id>],
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// The sets of histories that follow a set.
+    /// The sets of histories that result from applying an effect to a set of histories.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

@@ -1,9 +1,10 @@
 //! The exact binomial test of a quantile.
 
-/// The chance of each wrong answer, if the true share of timely runs is exactly the demanded one.
+/// The significance level of each of the two one-sided tests.
 const ERROR: f64 = 0.05;
 
-/// The chance that at most `count` of `runs` are late, if each is late with this chance.
+/// The probability that at most `count` of `runs` are late, if each is late with probability
+/// `chance`.
 fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
     // The terms are logarithms, because the first ones underflow in a large sample.
     let terms = (0..=count).scan(runs as f64 * (-chance).ln_1p(), |term, late| {
@@ -13,7 +14,8 @@ fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
     terms.sum()
 }
 
-/// Whether `percent` of all runs are timely, given a sample. `None` if the sample is too small to tell.
+/// Whether `percent` of all runs are timely, given a sample. `None` if the sample is too small to
+/// tell.
 pub fn meets(percent: f64, late: usize, runs: usize) -> Option<bool> {
     let chance = 1.0 - percent / 100.0;
     if at_most(late, runs, chance) <= ERROR {

@@ -1,7 +1,8 @@
 //! Samples runs in which messages take time.
 //!
-//! With delays, an adversary can split votes forever, and only chance ends that. The result is therefore
-//! a distribution, as in chapter 9 of Ongaro's thesis. It is evidence, and no proof.
+//! With delays, an adversary can split votes forever, and only randomness breaks the tie. The
+//! result is therefore a distribution, as in chapter 9 of Ongaro's thesis. It is evidence, not
+//! proof.
 //!
 //! | module | job |
 //! | --- | --- |

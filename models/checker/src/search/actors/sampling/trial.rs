@@ -10,7 +10,7 @@ use stateright::actor::Id;
 use super::settings::{Beginning, Sampling};
 use crate::search::monitor::Monitor;
 
-/// The limits are checked once in so many steps.
+/// The number of steps between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
 /// A liveness property.
@@ -21,15 +21,15 @@ pub struct Target {
     pub has_client: bool,
     /// The sets of actors that may be down.
     pub downs: Vec<Vec<Id>>,
-    /// A percentage, and its time.
+    /// The percentage of runs that must reach the goal, and the time limit for them.
     pub quantile: Option<(f64, Duration)>,
 }
 
-/// A state of a recorded run, with the step to it.
+/// A state of a recorded run, and the step that led to it.
 pub struct Moment {
     /// `None` during the walk with faults.
     pub time: Option<Duration>,
-    /// `None` in the initial state, and at the end of that walk.
+    /// `None` in the initial state, and at the end of the walk with faults.
     pub action: Option<Box<dyn Debug>>,
     pub state: Box<dyn Debug>,
     /// Each pending timer with its actor and its expiry.
@@ -47,19 +47,20 @@ pub struct Course {
     pub woken: Option<Id>,
     /// Whether time stands still, or messages multiply without end.
     pub is_flooded: bool,
-    /// Each property that a state or step has shown, with the number of states up to there.
+    /// The index of each property shown so far, and the run's length in states when it was shown.
     pub shown: Vec<(usize, usize)>,
-    /// The states whose numbers were requested.
+    /// The states whose numbers are in `Trial::recorded`.
     pub moments: Vec<Moment>,
 }
 
 pub trait World {
     fn course(&mut self) -> &mut Course;
-    /// Takes the next step, or else lets time pass `until` then. Returns whether there was a step.
+    /// Takes the next step if it is due by `until`. Otherwise advances the time and returns
+    /// `false`.
     fn step(&mut self, until: Duration) -> bool;
     fn crash(&mut self, actors: &[Id]);
     fn start_client(&mut self, target: usize);
-    /// Whether a goal is due but false, if these actors were down too.
+    /// Whether the target would be waiting for its goal if the actors in `without` were also down.
     fn waits(&self, target: usize, without: &[Id]) -> bool;
 }
 
@@ -67,11 +68,11 @@ pub trait World {
 #[derive(Clone)]
 pub struct Trial<'a> {
     pub settings: &'a Sampling,
-    /// `None` if only safety matters.
+    /// The index of the liveness property to measure, or `None` if only safety is checked.
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// By property of states or steps: whether it is evaluated.
+    /// Whether each state or step property still has to be evaluated.
     pub is_open: Vec<bool>,
     pub recorded: std::ops::Range<usize>,
 }
@@ -80,17 +81,17 @@ pub struct Trial<'a> {
 pub trait Sampler: Sync {
     fn targets(&self) -> Vec<Target>;
     fn is_timed_from_start(&self) -> bool;
-    /// Why the timers' durations are unusable.
+    /// The reason, if any, why the model cannot be sampled.
     fn refusal(&self) -> Option<String>;
     fn begin<'a>(&'a self, trial: &'a Trial<'a>, random: Rng) -> Box<dyn World + 'a>;
 }
 
-/// The wait of a run whose goal was due at some time.
+/// How long a run has waited for its goal.
 #[derive(Clone)]
 pub struct Wait {
     /// [`Duration::MAX`] if the run is stuck.
     pub time: Duration,
-    /// The numbers of the states that show it.
+    /// The numbers of the states to print for this wait.
     pub states: std::ops::Range<usize>,
 }
 
@@ -126,8 +127,9 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// A client stands for new work, so it starts at the failure. Until then, the goals without a
-    /// client take the place of its own.
+    /// Reaches the goal, crashes a tolerated set of actors, and measures the recovery. A client
+    /// stands for new work, so it starts at the crash. Before the crash, a property with a client
+    /// waits for the goals of the properties without a client, if there are any.
     fn fail_over(
         &self,
         world: &mut dyn World,
@@ -180,8 +182,9 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until the goals have lasted for a tenth of the horizon, and for the longest timer so far.
-    /// The wait ends at the last entry into the goals. With triggers, the longest single wait counts.
+    /// Runs until the goals have held for a tenth of the horizon or the longest timer so far,
+    /// whichever is longer. The wait ends when the goals last became true. With a trigger, the
+    /// longest single wait is returned.
     fn settle(
         &self,
         world: &mut dyn World,

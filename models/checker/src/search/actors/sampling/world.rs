@@ -1,5 +1,5 @@
-//! Steps the actors in the order of their drawn times. It changes one state in place, which is several
-//! times as fast as `ActorModel::next_state`. That function confirms each step of a run that is shown.
+//! Steps the actors in the order of their sampled times. One state is updated in place, which is
+//! several times as fast as `ActorModel::next_state`. That function confirms each reported step.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use crate::search::simulate::choose;
 
 /// The most steps of the walk with faults.
 const WALK_MAX: usize = 60;
-/// More steps at one instant, or more pending ones, end a run as stuck.
+/// A run is stuck if it has more steps than this at one instant, or more pending events.
 const FLOOD: usize = 10_000;
 
 /// The order of simultaneous events, as in the exhaustive search. A random number breaks ties.
@@ -44,9 +44,9 @@ enum Event<A: CheckableActor> {
 
 pub struct Sampled<'a, A: CheckableActor, C, H: History> {
     pub model: &'a PartialSynchrony<A, C, H>,
-    /// Those of states and steps.
+    /// The state and step properties.
     pub properties: &'a [Property<PartialSynchrony<A, C, H>>],
-    /// Whether one of them may read more than the actors' states and the history.
+    /// Whether any property may read more than the actors' states and the history.
     pub reads_network: bool,
 }
 
@@ -54,14 +54,14 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// It never stabilises, so that every property applies. Its network is filled only on demand.
+    /// The state is never marked stable, so all properties apply. Its network is filled on demand.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,
     timers: BTreeMap<(Id, A::Timer), (Slot, Span)>,
     /// The last delivery on each link.
     links: BTreeMap<(Id, Id), Slot>,
-    /// By liveness property.
+    /// Whether each liveness property is waiting for its goal.
     is_waiting: Vec<bool>,
     /// The number of steps at the present instant.
     instant: usize,
@@ -128,7 +128,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> Sampler
     }
 }
 
-/// Each copy in flight, in an order that does not depend on hashes.
+/// Lists every message copy in flight, in an order that does not depend on hashes.
 fn in_flight<M: Clone + Eq + Ord + std::hash::Hash>(network: &Network<M>) -> Vec<Envelope<M>> {
     match network {
         Network::UnorderedDuplicating(set, _) => set.iter().cloned().sorted().collect(),
@@ -360,7 +360,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Rank::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // No property can name a host's timer, so its step counts as one without an input.
+            // A host's timeout has no action of its own, so properties see it as `Recover`.
             self.judge(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
@@ -380,7 +380,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         );
     }
 
-    /// `None` if the step records nothing.
+    /// Returns the history after a step, or `None` if the step records nothing.
     fn history_after(&self, id: Id, action: Option<&Action<A>>, out: &Out<A>) -> Option<H> {
         let (model, first) = (&self.of.model.model, &self.state.actors.history);
         let received = match action {
@@ -464,7 +464,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Takes a step of a recorded run again in the `ActorModel`, unless a host has taken it.
+    /// Checks a step of a recorded run against the `ActorModel`. Steps of hosts are not checked.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();

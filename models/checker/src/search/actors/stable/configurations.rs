@@ -14,9 +14,9 @@ use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
-/// More messages in flight suggest that deliveries multiply them without end.
+/// With more messages in flight, the search assumes that deliveries multiply them forever.
 pub const IN_FLIGHT_MAX: usize = 256;
-/// The limits are checked once in so many states.
+/// The number of states between two checks of the limits.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
 /// In a configuration, this position has the index of a [`Down`].
@@ -24,26 +24,26 @@ const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
 
-/// The number of a *configuration*: a tuple, and the actors that stay down. Unless safety is
-/// checked, it has the initial history, and `NONE` for those actors.
+/// The id of a *configuration*: a tuple, and the actors that stay down. If safety is not checked,
+/// the history is always the initial one, and the local state of a down actor is `NONE`.
 pub type Configuration = u32;
 
 /// The safety properties that are checked after stabilisation.
 #[derive(Clone, Copy)]
 pub struct Safety {
-    /// Those that have no witness yet.
+    /// The properties that have no witness yet.
     pub open: Mask,
-    /// Whether any of them can see which actors are down.
+    /// Whether any property can read which actors are down.
     pub sees_crashes: bool,
 }
 
-/// An [`Outcome`](crate::search::actors::ids::Outcome) with one history. Its lists are numbers for
-/// [`Configurations::lists`].
+/// An [`Outcome`](crate::search::actors::ids::Outcome) for a given history. `sent` and `set` are
+/// indexes into [`Configurations::lists`].
 #[derive(Clone, Copy)]
 pub struct Step {
     local: Id,
     history: Id,
-    /// The envelopes to actors.
+    /// The sent envelopes whose receiver is an actor.
     sent: u32,
     pub set: u32,
     pub violated: Mask,
@@ -52,8 +52,7 @@ pub struct Step {
 /// What the search needs to know about an envelope.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// From 1 on, in the order in which this search has met them. Ids depend on the timing of
-    /// threads.
+    /// The order of discovery in this search, from 1. Unlike ids, ranks do not depend on threads.
     pub rank: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -66,24 +65,24 @@ pub struct Configurations {
     /// The number of words in a configuration.
     pub width: usize,
     all: Lists,
-    /// By configuration, unless safety is checked.
+    /// The goals of each configuration. Empty if safety is checked.
     goals: Vec<Goals>,
     /// The configurations that violate properties without a scope.
     shown: HashMap<Configuration, Mask>,
     /// Whether any local state so far has a pending random choice.
     pub may_choose: bool,
-    /// By local state.
+    /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// By actor and class: the local state that stands for all of them while the actor is down.
+    /// For each actor and class, the local state that represents the class while the actor is down.
     representatives: HashMap<(usize, u32), Id>,
-    /// By history, local state and input.
+    /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
     /// Lists of envelopes, and sorted lists of timeouts.
     pub lists: Lists,
     /// `None` if spent messages are delivered like any other.
     pub spent: Option<Spent>,
-    /// By envelope.
+    /// The route of each envelope, indexed by its id.
     routes: Vec<Route>,
     envelopes: u32,
     /// The *leads to* properties whose trigger a step has made false before the goal was true.
@@ -91,7 +90,7 @@ pub struct Configurations {
 }
 
 impl Configurations {
-    /// The first of `downs` is empty.
+    /// The first set in `downs` must be empty.
     pub fn new(cache: &Cache, downs: Vec<Down>, safety: Option<Safety>) -> Self {
         Self {
             cache: cache.fork(safety.map_or(0, |it| it.open)),
@@ -153,8 +152,8 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// The open state properties that a configuration violates. The one `before` it violates none,
-    /// and may be empty.
+    /// Returns the open state properties that a configuration violates. Its predecessor `before`
+    /// must violate none. `before` is empty if there is no predecessor.
     #[inline]
     pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -212,7 +211,7 @@ impl Configurations {
         *route
     }
 
-    /// The configuration with which these words begin.
+    /// Interns the configuration at the start of `words`.
     pub fn intern(&mut self, words: &[Id]) -> Configuration {
         let (words, known) = (&words[..self.width], self.all.len());
         let (number, down) = (self.all.intern(words), &self.downs[words[DOWN] as usize]);
@@ -229,7 +228,8 @@ impl Configurations {
         number
     }
 
-    /// A tuple with the actors of this index in `downs` down. It keeps only what a property can read.
+    /// Returns the configuration of `tuple` in which the actors of `downs[down]` are down. The
+    /// parts that no property can read are discarded.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut words = Tuple::from_slice(tuple);
         words[DOWN] = down as Id;
@@ -290,7 +290,7 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // No message is in flight during a timeout.
+        // Spent messages need not stay spent across a timeout, because none is in flight then.
         if let Some(spent) = self
             .spent
             .as_mut()
@@ -315,8 +315,8 @@ impl Configurations {
         })
     }
 
-    /// Removes the messages that are spent after an actor's step. `old` has the positions of those
-    /// that were in flight before it.
+    /// Removes the messages that are spent after an actor's step. `old` is the range of the
+    /// messages in `words` that were in flight before the step.
     #[inline]
     pub fn forget_spent(&mut self, words: &mut Vec<Id>, old: std::ops::Range<usize>, actor: usize) {
         let Some(spent) = &mut self.spent else { return };
@@ -330,7 +330,8 @@ impl Configurations {
         }
     }
 
-    /// Changes the configuration with which `words` begin, and appends the envelopes to running actors.
+    /// Applies a step to the configuration in `words`, and appends the envelopes for running
+    /// actors.
     #[inline]
     pub fn apply(&self, words: &mut Vec<Id>, actor: usize, step: Step) {
         (words[HISTORY], words[LOCALS + actor]) = (step.history, step.local);

@@ -1,7 +1,15 @@
 //! The second phase: the runs after stabilisation.
 //!
-//! Up to four searches run on their own threads: for liveness and for safety, each without and with
-//! actors down. `timed` or `turns` decides when their timers fire.
+//! * **Claim:** the runs from each reachable tuple with an empty network, and with each tolerated
+//!   set of actors down, decide liveness for all runs that stabilise.
+//! * **Condition:** the messages in flight at stabilisation drain into such a tuple: no bound
+//!   disables a delivery or a random choice, and deliveries end. The trigger of a *leads to* stays
+//!   true until its goal is true.
+//! * **Check:** `asynchronous::conditions` checks the draining, and `asynchronous::obligations`
+//!   checks the triggers. `verdicts` replays each counterexample in the model.
+//!
+//! Up to four searches run on their own threads: one for liveness and one for safety, each with and
+//! without actors down. `timed` or `turns` decides when their timers fire.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -28,7 +36,7 @@ use configurations::{CHECK_EVERY, Configurations, Safety};
 use timed::{Start, Timed};
 use turns::Turns;
 
-/// A shorter check is not worth further threads.
+/// A check uses one thread until it has run this long, because threads do not pay off earlier.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
 /// The parts of a search that `timed` and `turns` do not own.
@@ -40,7 +48,7 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Reports progress, and checks the limits. It is called once in [`CHECK_EVERY`] states.
+    /// Reports progress, and checks the limits. Called once every [`CHECK_EVERY`] states.
     fn must_stop(&self) -> bool {
         self.monitor.count(CHECK_EVERY as usize);
         self.is_abandoned.is_some_and(|it| it.load(Relaxed))
@@ -48,7 +56,7 @@ impl Context<'_> {
             || self.monitor.limit(0, 0).is_some()
     }
 
-    /// A run with more steps and no repeated state suggests that the space is infinite.
+    /// The longest run without a repeated state. A longer run suggests that the space is infinite.
     fn depth_max(&self) -> usize {
         self.monitor.settings.scaled_by_memory(20_000)
     }
@@ -61,7 +69,7 @@ enum Timers {
 
 struct Search {
     configurations: Configurations,
-    /// The indexes of its sets of actors that stay down.
+    /// The range of `Configurations::downs` that this search covers.
     downs: Range<usize>,
     timers: Timers,
 }
@@ -113,7 +121,7 @@ impl Search {
     }
 }
 
-/// The searches for liveness come first.
+/// All searches after stabilisation. The liveness searches precede the safety searches.
 pub struct Searches(Vec<Search>);
 
 impl Searches {
@@ -188,7 +196,7 @@ impl Searches {
         map_chunks(&mut vec![(); threads.max(1)], (&searches, 1), |(), own| {
             visit(&mut lock(&own[0]))
         });
-        // How far the abandoned searches have got depends on the timing of threads.
+        // Discard the results of abandoned searches, because they depend on the timing of threads.
         for search in self
             .0
             .iter_mut()
@@ -200,8 +208,8 @@ impl Searches {
         }
     }
 
-    /// Judges the runs from a stable state with these actors down. `properties` and `open` are as in
-    /// [`Start`].
+    /// Judges the runs from a stable state with these actors down. `properties` and `open` are as
+    /// in [`Start`].
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -263,7 +271,8 @@ impl Searches {
         })
     }
 
-    /// The finding for the property with this index. `is_complete` says that all starts were visited.
+    /// The finding for the property with this index. `is_complete` says that all starts were
+    /// visited.
     pub fn finding(
         &mut self,
         monitor: &Monitor<'_>,
@@ -295,7 +304,7 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // Only the first search has the worst case.
+                // After the sort, the first search has the worst case.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

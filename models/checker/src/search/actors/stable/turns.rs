@@ -11,7 +11,7 @@ use crate::search::actors::verdicts::findings::{
 };
 use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
 
-/// A run that never repeats a state is shown with so many steps after stabilisation.
+/// The number of steps after stabilisation that are shown of a run that never repeats a state.
 const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
@@ -19,14 +19,14 @@ pub struct Turns {
     /// sorted envelopes in flight.
     states: Lists,
     pub search: SynchronousSearch,
-    /// By property: where its violation starts.
+    /// The origin of each property's violation, if one was found.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
 }
 
 impl Turns {
-    /// For so many properties, of which these are *leads to*.
+    /// Creates a search for `count` properties. `leads_to` marks the *leads to* properties.
     pub fn new(count: usize, leads_to: Mask) -> Self {
         Self {
             states: Lists::default(),
@@ -142,7 +142,7 @@ impl Stepping<'_, '_> {
         enabled
     }
 
-    /// Shows each step from a state, with its target.
+    /// Calls `visit` with the event and the target of each step from a state.
     fn successors(&mut self, state: Node, mut visit: impl FnMut(Event, Node)) {
         let state = Words::from_slice(self.0.get(state));
         let words = Words::from_slice(self.1.configurations.words(state[0]));

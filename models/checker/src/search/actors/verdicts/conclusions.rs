@@ -35,10 +35,10 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
     }
 }
 
-/// What an [`Exploration`] cannot express.
+/// The results of a search that an [`Exploration`] has no fields for.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
-    /// `None` after the full search.
+    /// The number of tuples found, or `None` after the full search.
     pub tuples: Option<usize>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
@@ -47,7 +47,7 @@ pub struct Facts {
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,
-    /// The properties that miss their deadline: each with the time of its run, and that deadline.
+    /// For each property that misses its deadline, the time of the late run and the deadline.
     pub late: Vec<(Measured, Duration)>,
 }
 
@@ -64,7 +64,7 @@ pub struct Refusal {
 pub struct Measured {
     pub name: &'static str,
     pub has_trigger: bool,
-    /// `None` if it has no limit, or if the timers take turns.
+    /// `None` if the wait is unbounded, or if the timers take turns.
     pub time: Option<Duration>,
 }
 
@@ -72,10 +72,11 @@ pub struct Measured {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub measured: Measured,
-    /// If the timers take turns: the most timeouts while the goal is due, if they have a limit.
+    /// The most timeouts while the goal is due. `Some(None)` if unbounded, and `None` with
+    /// durations.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
-    /// The interval of its client.
+    /// The retry interval of the property's client.
     pub client: Option<Duration>,
     /// The sets of actors that may stay down.
     pub down: Vec<Vec<usize>>,
@@ -97,7 +98,8 @@ pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
     pub facts: Facts,
 }
 
-/// Ends a run with the first step that violates a property of steps, because a restart is two steps.
+/// Truncates a run after the first step that violates a step property. A restart is replayed as two
+/// steps, so that step may not be the last.
 fn first_witness<M: stateright::Model>(
     model: &M,
     property: &Property<M>,
@@ -116,7 +118,7 @@ fn unconfirmed(name: &str) -> Declined {
 type Replayed<A, C, H> = Option<Run<PartialSynchrony<A, C, H>>>;
 
 impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
-    /// Each run of `finding` is `None` if the model has no such run.
+    /// Turns a finding into a verdict. A run in `finding` is `None` if its replay has failed.
     pub fn verdict(
         &mut self,
         property: &Property<PartialSynchrony<A, C, H>>,
@@ -187,7 +189,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // Without losses, a start from an empty network may be in no run.
+        // If the network loses nothing, a start with an empty network may be unreachable.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

@@ -7,8 +7,8 @@ use crate::search::subsumption::Number;
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further:";
 
-/// A step after stabilisation. A timeout with a duration and a client's envelope have the time that
-/// passes before them.
+/// A step after stabilisation. A timeout with a duration, or a client's request, also carries the
+/// time that passes before it.
 pub type TimedEvent = (Option<Ticks>, Event);
 
 /// A state before stabilisation, and the index of a way in which it stabilises.
@@ -29,7 +29,7 @@ pub struct Stabilised {
     /// The index of the liveness property whose client runs.
     pub client: Option<usize>,
     pub steps: Vec<TimedEvent>,
-    /// The number of those steps before the cycle.
+    /// The index in `steps` at which the cycle begins.
     pub cycle: Option<usize>,
 }
 
@@ -50,20 +50,20 @@ pub enum Finding<R> {
     Unknown,
     /// A run to an example or a counterexample.
     Witness(R),
-    /// The search has found no witness. A liveness property whose goal is ever due has its worst case.
+    /// No witness was found. Holds the worst case of a liveness property whose goal is ever due.
     Absent(Option<Within<R>>),
     /// A condition of the search from tuples fails.
     Refused(String),
-    /// The runs after stabilisation leave it undecided. The run may show why.
+    /// The property is undecided for the given reason, which the run may illustrate.
     Open(String, Option<R>),
 }
 
 /// The longest wait for a goal.
 #[derive(Clone)]
 pub enum Within<R> {
-    /// `MAX` if there is no limit.
+    /// A number of timeouts, or `u16::MAX` if the wait is unbounded.
     Timeouts(u16),
-    /// `None` if there is no limit. The run takes that time.
+    /// A number of ticks, or `None` if the wait is unbounded, and a run that takes that long.
     Ticks(Option<u64>, Option<R>),
 }
 

@@ -1,5 +1,5 @@
-//! The last phase: `replay` turns the `findings` into runs of the model, and `conclusions` into
-//! verdicts.
+//! The last phase. `replay` turns the `findings` into runs of the model, and `conclusions` turns
+//! those runs into verdicts.
 
 pub mod conclusions;
 pub mod findings;

@@ -62,7 +62,7 @@ fn stabilise<A: CheckableActor, C, H: History>(
     })
 }
 
-/// Appends a timeout or a client's delivery after so many ticks, with waits if it needs them.
+/// Appends a timeout or a client's delivery after `ticks`, preceded by `Wait` steps if needed.
 fn take_timed<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -138,11 +138,12 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // The first lap may meet the obligation of another property, or change the kind of network.
+    // The cycle may close only in a later lap, because the first lap can meet another property's
+    // obligation or change the kind of network.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // Fairness would demand another timeout, because it ignores a step from a state to itself.
+        // Fairness ignores a self-loop, and would demand another timeout. A wait splits the loop.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };
@@ -164,7 +165,7 @@ pub fn continued<A: CheckableActor, C, H: History>(
     Some(run)
 }
 
-/// `None` if the model has no such run.
+/// Replays a script in the model. Returns `None` if the model has no such run.
 pub fn run_of<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     script: &Script,

@@ -6,25 +6,27 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// A run that never repeats a state is shown with so many exchanges, and one of them with so many steps.
+/// The number of exchanges shown of a run that never repeats a state. `SHOWN_STEPS` is the number
+/// of steps shown of such an exchange.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// The *novelty* of a run measures the configurations that it is the first to reach. At first, each
-/// counts 1, up to this many. Safety has the lower number, because histories may grow with each.
+/// The *novelty* of a run measures the configurations that it is the first to reach. Each adds 1 up
+/// to this limit, given as `[liveness, safety]`. The limit for safety is lower, because the history
+/// may grow with each configuration.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
-/// Each further one counts its size in bytes, and this overhead.
+/// Beyond `COUNTED_MAX`, a configuration adds its size in bytes plus this overhead.
 const OVERHEAD: usize = 256;
 /// With the default memory limit, the search gives up at this novelty.
 const NOVELTY_MAX: usize = 8 << 20;
 
-/// The steps after stabilisation, and the number of those before a cycle.
+/// The steps after stabilisation, and the index at which the cycle begins, if there is one.
 pub type Steps = (Vec<TimedEvent>, Option<usize>);
 
 /// Why the search of a property has ended.
 #[derive(Clone)]
 pub enum Ending {
-    /// A run misses the goal forever, or misses its deadline. `None` if its times were not found.
+    /// A run misses the goal forever, or misses its deadline. `None` if no valid timing was found.
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
@@ -32,7 +34,7 @@ pub enum Ending {
     Cascade(Steps),
     /// A run violates these properties of states or steps.
     Unsafe(Steps, Mask),
-    /// One of the above, in a graph that has no runs to show.
+    /// One of the endings above occurred in a reduced graph, from which no run can be rebuilt.
     Unshown,
     /// The run that was to be shown has too many timeouts.
     TooLong,
@@ -40,7 +42,7 @@ pub enum Ending {
 }
 
 impl Walker<'_, '_> {
-    /// [`Self::segments_to`], unless this graph has no runs.
+    /// Calls [`Self::segments_to`]. Fails if the graph is reduced, because its paths are not runs.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
             true => Err(Ending::Unshown),

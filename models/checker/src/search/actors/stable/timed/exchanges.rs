@@ -1,16 +1,19 @@
-//! *Exchanges*: the deliveries and random choices between two timeouts. They take no time, so each is
-//! computed once, without clocks.
+//! *Exchanges*: the deliveries and random choices between two timeouts. They take no time, so each
+//! is computed once, without clocks.
 //!
-//! # The reduction
+//! # Partial-order reduction
 //!
-//! Steps of different actors commute. Suppose that an actor takes a step, and that no run from there
-//! sends it a message which it could have taken instead. Then no run without its steps does so either, so
-//! every run can begin with one of its current steps: they are a *persistent set* (Godefroid, 1996). On
-//! an ordered link, a new message waits behind the current one, so an actor that hears from only one
-//! sender takes its messages at once.
+//! * **Claim:** exploring only one actor's enabled steps reaches every final state of the exchange.
+//!   Steps of different actors commute, so every run can be reordered to begin with one of these
+//!   steps: they are a *persistent set* (Godefroid, 1996).
+//! * **Condition:** no run of the other actors sends this actor a message that it could receive
+//!   first. On an ordered link, a new message waits behind the current one, so an actor with only
+//!   one sender receives its messages at once.
+//! * **Check:** `Exchanges::merge` inspects the links used by all runs after the actor's first
+//!   step. Those runs include every run of the other actors alone.
 //!
-//! The skipped orders have no further ends, but they have further states on the way. The reduction
-//! therefore waits until the goal has been false in this exchange, and never applies to a *leads to*
+//! The skipped orders have the same final states, but different intermediate states. The reduction
+//! therefore applies only after the goal has been false in this exchange, and never to a *leads to*
 //! or to invariants.
 
 use foldhash::{HashMap, HashSet};
@@ -31,11 +34,12 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::synchronous::{Mask, each};
 
-/// The number of a state that is kept: a start, or an *end* of an exchange, which is quiescent.
+/// The id of a stored state: the first state of an exchange, or an *end* (a final, quiescent
+/// state).
 pub type State = u32;
 
-/// The positions in a state, after the words of its configuration. The envelopes follow, sorted by
-/// link if links are ordered, and else by rank.
+/// Offsets in a state, counted from the end of its configuration. The envelopes begin at `NETWORK`,
+/// sorted by link if links are ordered, and otherwise by rank.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -43,21 +47,21 @@ const NETWORK: usize = 2;
 /// The search looks for a cycle at this depth, and whenever the depth has doubled.
 const CYCLE_DEPTH_MIN: usize = 128;
 
-/// The timeout of a client, among the timers that an exchange has set.
+/// The id that stands for the client's timer in a list of timeouts.
 pub const CLIENT: Id = NONE;
 
 /// Why the ends of an exchange are unknown.
 pub enum Unfinished {
     /// The time or the memory is used up, the user has interrupted, or a duration is unusable.
     Limit,
-    /// These steps have a cycle after so many of them, or else keep reaching new states.
+    /// The steps enter a cycle at the given index. With `None`, they keep reaching new states.
     Endless(Vec<TimedEvent>, Option<usize>),
-    /// These steps violate these properties of states or steps.
+    /// The steps violate the state or step properties in the mask.
     Unsafe(Vec<TimedEvent>, Mask),
 }
 
 impl Unfinished {
-    /// The same, with earlier steps.
+    /// Prepends the `earlier` steps to the run.
     pub fn after(self, earlier: impl FnOnce() -> Vec<TimedEvent>) -> Self {
         match self {
             Self::Limit => self,
@@ -81,9 +85,9 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
 /// The result of the runs from a state within an exchange.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which any of them sends, if the reduction needs that.
+    /// The links on which any of the runs sends. Zero in a safety search, which is not reduced.
     links: Links,
-    /// The number of their list of ends, or `NONE` if none is known yet.
+    /// The ends of the runs, as an index into `Exchanges::ends`, or `NONE` if no end is known yet.
     ends: u32,
 }
 
@@ -91,9 +95,9 @@ struct Summary {
 struct Frame {
     state: Fingerprint,
     result: Summary,
-    /// The number of the summary of its last successor.
+    /// The index of the summary of the most recently searched successor.
     last: u32,
-    /// The positions of its words and of its events, which are last in their stacks.
+    /// The offsets at which this frame's data begin in the `words` and `events` stacks.
     words: usize,
     events: usize,
     /// The position of the current event.
@@ -102,18 +106,18 @@ struct Frame {
 
 #[derive(Default)]
 pub struct Exchanges {
-    /// Each has the number of its configuration instead of the words.
+    /// The stored states. Each holds the id of its configuration in place of the full words.
     kept: Lists,
     /// Sorted lists of ends.
     pub ends: Lists,
-    /// By state: the number of its summary.
+    /// Maps the fingerprint of a state to the index of its summary.
     memo: Memo,
     summaries: Vec<Summary>,
     numbers: HashMap<Summary, u32>,
     visits: u32,
     frames: Vec<Frame>,
     words: Vec<Id>,
-    /// The events of each actor are adjacent.
+    /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
     events: Vec<Event>,
     /// Whether a known run is being rebuilt, which no limit may stop.
     pub is_replaying: bool,
@@ -125,7 +129,8 @@ fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
     all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
 }
 
-/// Appends the events that a state enables. The actors that are likely to allow the reduction come first.
+/// Appends the events that a state enables. The actors that are likely to allow the reduction come
+/// first.
 #[inline]
 fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
     let (first, network) = (events.len(), &words[all.width + NETWORK..]);
@@ -169,7 +174,7 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // The receivers of a broadcast rarely hear from anybody else.
+        // Try the receivers of a broadcast first, because they rarely have another sender.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -179,13 +184,13 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
 }
 
 impl Exchanges {
-    /// The configuration of a state, and what its property has seen.
+    /// Returns the configuration of a state, and the status of the watched property.
     pub fn standing(&self, state: State) -> (Configuration, Status) {
         let words = self.kept.get(state);
         (words[0], Watch::of(words[1 + WATCH]).status)
     }
 
-    /// The number of the list of the timers that were set on the way to a state.
+    /// The timers that were set on the path to a state, as an index into `Configurations::lists`.
     pub fn set(&self, state: State) -> u32 {
         self.kept.get(state)[1 + SET]
     }
@@ -201,7 +206,7 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Shows a configuration to a property.
+    /// Updates a property's watch for a configuration, and records whether its goal is due.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -290,7 +295,7 @@ impl Exchanges {
             .collect()
     }
 
-    /// Returns the result of a state, or else begins its search.
+    /// Returns the cached summary of a state, or else pushes a frame to search the state.
     #[inline]
     fn enter(
         &mut self,
@@ -428,7 +433,8 @@ impl Exchanges {
         })
     }
 
-    /// The list of the ends after these causes. They come in any order, and each has its own exchange.
+    /// Returns the list of ends after `causes`, which are a timeout or a client's requests. The
+    /// causes occur in any order, and each starts its own exchange.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_>,
@@ -454,8 +460,8 @@ impl Exchanges {
         }
     }
 
-    /// Visits the orders of the `unused` causes from an end. A cause that has no effect now may also
-    /// come now, so only those that have had an effect all along are still `needed`.
+    /// Explores every order of the `unused` causes from an end. A cause that has no effect in some
+    /// state may be consumed there, so a cause stays `needed` only while it always has an effect.
     fn orders(
         &mut self,
         context: &mut Context<'_>,

@@ -1,17 +1,17 @@
-//! The graph of one property's runs: its nodes are quiescent configurations with zones, and its edges
-//! are timeouts with their exchanges.
+//! The graph of one property's runs: its nodes are quiescent configurations with zones, and its
+//! edges are timeouts with their exchanges.
 //!
 //! # Free timers
 //!
-//! A timer is *idle* in a configuration if its exchange changes nothing and only sets it again. At
-//! stabilisation it may have any time left. That stays true at each later moment for as long as it is
-//! idle, whatever the other timers do. It is then *free*, and need not be in the zone. Five participants
-//! that poll a coordinator would otherwise have a zone for each of their 120 orders.
+//! A timer is *idle* in a configuration if its exchange does nothing but restart the timer. At
+//! stabilisation, a timer may have any time left. This remains true while the timer stays idle,
+//! whatever the other timers do. Such a timer is *free*, and the zone omits it. Five participants
+//! that poll a coordinator would otherwise need a zone for each of their 120 orders.
 //!
 //! # Symmetry
 //!
-//! A node is replaced by its canonical image, with its zone and the actors that are down. No fairness is
-//! assumed, so the quotient has the same cycles and the same longest paths.
+//! A node is replaced by its canonical image, with its zone and the actors that are down. No
+//! fairness is assumed, so the quotient has the same cycles and the same longest paths.
 
 use std::sync::Arc;
 
@@ -42,8 +42,7 @@ pub struct Edge {
     end: State,
     /// Whether the goal is due at the time of this edge, before or during its exchange.
     pub is_due: bool,
-    /// Whether the same wait for the goal can go on after it. That of an *eventually always* always
-    /// can.
+    /// Whether the current wait can continue after this edge. Always true for *eventually always*.
     pub continues: bool,
 }
 
@@ -58,28 +57,29 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
-    /// By configuration, timeout and watch: the list of the ends of the exchange.
+    /// The cached list of ends of the exchange for each configuration, timeout and watch.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
-    /// By zone, permutation and the shape of the permuted configuration.
+    /// The cached image of a zone, keyed by zone, permutation and the permuted configuration's
+    /// shape.
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// A node is a configuration, a zone, and whether an obligation is open. The node of a
-/// stabilisation has the first state of its exchange instead.
+/// A node consists of a configuration, a zone, and whether an obligation is open. A node for the
+/// moment of stabilisation holds only the first state of its exchange.
 pub struct Graph {
     pub goal: Goal,
-    /// Whether free timers are left out, and nodes are canonical. Its paths are then no runs.
+    /// Whether free timers are omitted and nodes are canonical. If so, paths are not real runs.
     pub omits_timers: bool,
     nodes: Lists,
-    /// By node: the one from which it was first reached, or `NONE`.
+    /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// By configuration: the number of its shape.
+    /// The id of each configuration's shape.
     shapes: Vec<Option<u32>>,
 }
 
-/// [`Graph`] during a search.
+/// A [`Graph`] together with the state that a search needs to expand it.
 pub struct Walker<'a, 'b> {
     pub graph: &'a mut Graph,
     pub shared: &'a mut Shared,
@@ -114,7 +114,7 @@ impl Graph {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// The configuration, the zone and the obligation, unless the node is a stabilisation.
+    /// Returns a node's configuration, zone and obligation, or the state of a stabilisation node.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -173,7 +173,7 @@ impl<'b> Walker<'_, 'b> {
             .intern(&[exchanges.keep(self.context.configurations, &words)], NONE)
     }
 
-    /// By how many ticks the latest time of a node's edges exceeds that of the edge to it.
+    /// The ticks from the latest time of entering a node to the latest time of leaving it.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
@@ -275,8 +275,8 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// Whether a timer's exchange only sets it again. An exchange without an end is reported when its
-    /// timer fires.
+    /// Whether a timer's exchange only restarts the timer. An endless exchange gives `false` here,
+    /// and is reported when the timer fires.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (
@@ -288,8 +288,8 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// The value of [`Firing::free`]. Only a timer that may be free is tried, because another might be
-    /// unable to fire, and its exchange would then be in no run.
+    /// Computes [`Firing::free`]. Only timers that may still be free are tested for idleness. Any
+    /// other timer might be unable to fire, so its exchange might be unreachable.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -354,7 +354,7 @@ impl<'b> Walker<'_, 'b> {
             shape,
             set,
             free,
-            // Without a goal, the latest times would only tell zones apart.
+            // Without a goal, tracking the latest times would only create more zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
@@ -380,7 +380,7 @@ impl<'b> Walker<'_, 'b> {
     ///
     /// # Errors
     ///
-    /// With the last segment of the run, if an exchange has no end.
+    /// If an exchange does not finish. The error describes the last segment of the run.
     pub fn edges(
         &mut self,
         node: Node,
@@ -414,7 +414,7 @@ impl<'b> Walker<'_, 'b> {
         Ok(())
     }
 
-    /// An edge with its steps.
+    /// Rebuilds the steps of an edge.
     pub fn segment(&mut self, from: Node, edge: &Edge) -> Segment {
         let (fired, moves): (_, Vec<TimedEvent>) = match self.graph.parts(from) {
             Ok((configuration, zone, is_open)) => {

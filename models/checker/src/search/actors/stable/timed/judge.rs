@@ -1,8 +1,9 @@
 //! Decides one property on its graph, and finds its worst case.
 //!
-//! A cycle with an edge on which the goal is due is a violation. Otherwise the worst case is the longest
-//! path to such an edge. A cycle from which one can be reached makes that time unbounded. A *leads to*
-//! follows only the edges that keep an obligation open, and the targets of the others become roots.
+//! A *due edge* is an edge on which the goal is required but false. A cycle with a due edge is a
+//! violation. Otherwise the worst case is the longest path to a due edge, and it is unbounded if a
+//! cycle can reach a due edge. The search for a *leads to* follows only the edges that keep an
+//! obligation open. The targets of the other edges become new roots.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -20,7 +21,7 @@ use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 /// With the default memory limit, a run that misses a deadline may have this many timeouts.
 const LATE_RUN_MAX: usize = 250_000;
 
-/// The goal is never due again.
+/// The value of `longest` for a node after which the goal is never due.
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
@@ -34,26 +35,26 @@ pub struct Results {
 #[derive(Default)]
 struct Labels {
     reachability: Reachability,
-    /// By configuration.
+    /// Whether the search has entered each configuration.
     is_entered: Vec<bool>,
-    /// By node: the most ticks from its latest time to a moment at which the goal is due. A node that
-    /// is not finished has [`UNBOUNDED`].
+    /// For each node, the most ticks from its latest time to a moment at which the goal is due. The
+    /// value is [`UNBOUNDED`] until the node is finished.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// Each with the novelty of the way to it.
+    /// The roots still to be searched, each with the novelty of the path that reached it.
     roots: VecDeque<(Node, usize)>,
-    /// By depth on the current way: the latest time of the edge to it, and its novelty.
+    /// The latest arrival time and the novelty of each node on the current path.
     way: Vec<(i64, usize)>,
     /// A run that misses the goal forever: a node, and a cycle through it unless it is a dead end.
     lasso: Option<(Node, Vec<Edge>)>,
 }
 
 enum Stop {
-    /// The current way misses the deadline.
+    /// The current path misses the deadline.
     Late,
     Ended(Ending),
 }
@@ -160,8 +161,8 @@ impl<'a, 'b> Judge<'a, 'b> {
         *self.labels.longest.get(node as usize).unwrap_or(&UNBOUNDED)
     }
 
-    /// A run with the fewest timeouts in which the goal is due more than `limit` ticks after the root.
-    /// There must be one.
+    /// Returns a run with the fewest timeouts in which the goal is due more than `limit` ticks
+    /// after the root. The caller guarantees that such a run exists.
     fn run_beyond(&mut self, root: Node, limit: i64, timeouts_max: usize) -> Result<Steps, Ending> {
         let mut segments = self.walker.run_to(root, usize::MAX)?;
         let (mut parents, mut edges) = (HashMap::from_iter([((root, 0), None)]), Vec::new());

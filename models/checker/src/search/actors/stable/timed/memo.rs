@@ -14,7 +14,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The insertions so far, and those of the current exchange.
+    /// The total number of insertions. `recent` counts only those of the current exchange.
     inserted: usize,
     pub recent: usize,
 }

@@ -1,5 +1,6 @@
-//! Liveness with the timers' durations. It has the runs of [`PartialSynchrony`](crate::PartialSynchrony)
-//! after stabilisation, without the history. `docs/evidence/reductions.md` has the limits.
+//! Checks liveness with the timers' durations. The search covers the runs of
+//! [`PartialSynchrony`](crate::PartialSynchrony) after stabilisation, without the history.
+//! `docs/evidence/reductions.md` describes its limits.
 //!
 //! A cycle on which the goal is ever false is a violation. Without such a cycle, the worst case is
 //! the longest path to a state in which the goal is false. If such a state is reachable from any
@@ -55,7 +56,7 @@ pub struct Start {
     pub configuration: Configuration,
     /// The envelopes in flight.
     pub network: Vec<Id>,
-    /// The properties that cover it, and those of them with an open obligation.
+    /// The properties that apply to this start. `open` is the subset with an open obligation.
     pub properties: Mask,
     pub open: Mask,
 }
@@ -73,7 +74,7 @@ struct Property {
 pub struct Timed {
     shared: Shared,
     properties: Vec<Property>,
-    /// The runs that violate properties of states or steps, each after those properties.
+    /// The runs that violate state or step properties, each with the mask of those properties.
     violations: Vec<(Mask, Goal, Steps, Start)>,
     /// Whether a violation has ended the whole search.
     is_over: bool,
@@ -126,7 +127,7 @@ impl Property {
     fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_>, start: &Start) {
         let search = |walker: Walker<'_, '_>, node| judge::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
-            // An earlier start usually has a shorter run.
+            // On a tie, prefer the earlier start, which usually has a shorter run.
             Ok((time, _))
                 if time > NEVER
                     && self
@@ -192,7 +193,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // The check can still pass, so the deliveries must end in this property's other runs too.
+            // An expected violation does not fail the check, so the search must still verify that
+            // deliveries end in this property's other runs.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -235,7 +237,7 @@ impl Timed {
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// Orders searches by their worst cases for a property. `None` if its goal was never due.
+    /// A property's worst case, as a key for sorting searches. `None` if the goal was never due.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -280,7 +282,7 @@ impl Timed {
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
             (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
             _ if !is_complete => None,
-            // Each obligation is met in the exchange that opens it, unless there is none.
+            // Either no obligation was opened, or each was met in the exchange that opened it.
             (_, None) => {
                 let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
                 was_due.then_some(Within::Ticks(Some(0), None))

@@ -1,8 +1,8 @@
 //! Decides whether the goal can become due again after a node. If it cannot, the node is *settled*.
 //!
-//! This is a question of reachability, so a zone that another includes can be skipped. Timers that
-//! drift apart slowly would otherwise cause a zone for each distance. The search for safety has no
-//! goal, and needs nothing else.
+//! This is a reachability question, so the search can skip a zone that is included in another.
+//! Timers that drift apart slowly would otherwise need a zone for each offset. The search for
+//! safety has no goal, so reachability alone decides it.
 
 use std::collections::VecDeque;
 
@@ -14,15 +14,16 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// Convex hulls are tried once a configuration has this many zones, and whenever the work has doubled.
+/// Convex hulls are tried once a configuration has this many zones, and whenever the work has
+/// doubled.
 const HULLS_FROM: usize = 64;
-/// The most hulls of one attempt, for each expanded node.
+/// An attempt may expand at most this many hulls per node that the exact search has expanded.
 const HULLS_PER_NODE: usize = 16;
 
 /// A configuration, a zone, and the index of the parent.
 type Expanded = (u32, u32, Option<usize>);
 
-/// Each field has zones by configuration.
+/// The zones of each configuration that are known to be settled or unsettled.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
@@ -30,7 +31,7 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// `novelty` is that of the run to `root`.
+    /// Whether the goal can never become due after `root`. `novelty` belongs to the run to `root`.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -71,8 +72,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // New configurations come first, so that an endless run is noticed soon. Among the known
-            // ones, breadth-first order finds the larger zones first.
+            // New configurations come first, so that an endless run is noticed soon. Among the
+            // known ones, breadth-first order finds the larger zones first.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -104,16 +105,16 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Follows the `open` nodes with one convex hull for each configuration and set of timers. Hulls
-    /// only add runs. The nodes are therefore settled if each timeout of a hull is one that has been
-    /// `expanded`, and has left the goal true.
+    /// Explores from the `open` nodes with one convex hull for each configuration and set of
+    /// timers. Hulls over-approximate the runs. The nodes are therefore settled if every timeout
+    /// that a hull enables has already been taken in `expanded`, and has left the goal true.
     fn settles_by_hulls(
         &mut self,
         walker: &mut Walker<'_, '_>,
         expanded: &[Expanded],
         mut open: VecDeque<(u32, u32, bool)>,
     ) -> Result<bool, Ending> {
-        // The nodes of hulls may be in no run, so they must not become parents in the real graph.
+        // A hull's node may be unreachable, so it must not become a parent in the real graph.
         let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
         let mut walker = Walker {
             graph,

@@ -7,23 +7,23 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
 
-/// A cycle is unrolled at most so many times to find a lap after which the timers' ages repeat.
+/// The most laps for which a cycle is unrolled in order to find a repetition of the timers' ages.
 const LAPS_MAX: usize = 1 << 12;
 
 /// A timeout with its exchange, or the exchange at stabilisation.
 #[derive(Clone)]
 pub struct Segment {
-    /// The timers that are pending before it, and the index of the one that fires.
+    /// The timers that are pending before the segment, and the index of the timer that fires.
     pub fired: Option<(Shape, usize)>,
-    /// The timers that it sets.
+    /// The timers that the segment sets.
     pub set: Vec<Id>,
     /// Whether the time of a *leads to* counts from here.
     pub restarts: bool,
     pub moves: Vec<TimedEvent>,
 }
 
-/// For each segment and each timer that is pending before it: the segment that has set the timer, unless it
-/// was set before stabilisation.
+/// Returns, for each segment and each timer pending before it, the index of the segment that set
+/// the timer. `None` means that the timer was set before stabilisation.
 fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     let mut last = HashMap::default();
     let of_segments = segments.iter().enumerate().map(|(at, segment)| {
@@ -35,9 +35,9 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// A time for each segment, each as long after the last restart as it can be (Bellman and Ford).
+/// Gives each segment its latest possible time relative to the last restart (Bellman-Ford).
 fn times(segments: &[&Segment]) -> Vec<i64> {
-    // Each says that the time of the first segment exceeds that of the second by at most so much.
+    // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();
     for ((at, segment), setters) in segments.iter().enumerate().zip(setters(segments)) {
         let Some((shape, fired)) = &segment.fired else {
@@ -86,8 +86,8 @@ pub fn finite(segments: &[Segment]) -> Vec<TimedEvent> {
     moves(&segments, &times(&segments))
 }
 
-/// The steps of a run that repeats `cycle` forever, and the number of those before it repeats. The
-/// times may repeat only after several laps.
+/// Returns the steps of a run that repeats `cycle` forever, and the index at which the repetition
+/// begins. The times may repeat only after several laps.
 pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, usize)> {
     let counts = std::iter::successors(Some(4), |laps| Some(laps * 2));
     counts

@@ -8,13 +8,13 @@ use crate::search::actors::ids::table::Id;
 pub enum Status {
     /// The goal of an *eventually always* has been true in all states.
     Inside,
-    /// It has been false in one.
+    /// The goal of an *eventually always* has been false in some state.
     Left,
     /// A *leads to* has no open obligation.
     Idle,
-    /// Its obligation has been open since before the exchange.
+    /// The obligation of a *leads to* has been open since before the exchange.
     Waiting,
-    /// Its obligation was opened in this exchange.
+    /// The obligation of a *leads to* was opened in this exchange.
     Triggered,
 }
 
@@ -39,7 +39,7 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// All properties share the states that come after [`Status::Left`].
+    /// Packs the watch. After [`Status::Left`] the property is omitted, so properties share states.
     pub fn word(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

@@ -1,8 +1,9 @@
 //! Bounds on the times at which the pending timers expire: the *state classes* of Berthomieu and
 //! Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
 //!
-//! No expiry is further ahead than the longest duration, so there are finitely many zones. The search
-//! for cycles compares them by equality, because dropping an included zone could lose or invent one.
+//! No expiry is further ahead than the longest duration, so there are finitely many zones. The
+//! search for cycles compares them by equality, because dropping an included zone could lose or
+//! invent one.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ pub struct Zone {
     pub shape: Shape,
     /// Row `i` and column `j` have the least upper bound of `i − j`, in ticks.
     bounds: Vec<i64>,
-    /// The latest time of each position, less the latest time of the present. Times count from
+    /// The latest time of each position, minus the latest time of the present. Times count from
     /// stabilisation or from a trigger.
     latest: Vec<i64>,
 }
@@ -39,8 +40,8 @@ impl Zone {
         self.bounds[row * self.latest.len() + column]
     }
 
-    /// By how many ticks the latest time of the next timeout exceeds that of the present. It is the
-    /// same for each timer that can fire.
+    /// The latest time of the next timeout minus the latest time of the present, in ticks. The
+    /// value is the same for each timer that can fire.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -70,8 +71,7 @@ impl Zone {
         part
     }
 
-    /// The same bounds for other timers. `images` has the timer that replaces each of this zone's, and
-    /// `all` has them in their order.
+    /// Renames the zone's timers. `images[i]` replaces timer `i`, and `all` gives the new order.
     fn renamed(&self, images: &[Id], all: &Shape) -> Self {
         let source = |id: Id| images.iter().position(|it| *it == id);
         let shape: Shape = all
@@ -84,8 +84,8 @@ impl Zone {
         })
     }
 
-    /// The zone whose present is position `now`. `kept` finds a timer's position in this zone, or
-    /// else the time that it has left.
+    /// Returns the zone in which position `now` is the present. `kept` returns `Ok` with a timer's
+    /// position in the old zone, or `Err` with the remaining time of a newly added timer.
     fn moved(
         &self,
         now: usize,
@@ -121,7 +121,7 @@ impl Zone {
 pub struct Firing {
     /// The zone and the index of the timer that fires; `None` at stabilisation.
     pub fired: Option<(u32, u32)>,
-    /// The numbers of the timers that are pending after the exchange, and of those that it has set.
+    /// The id of the shape after the exchange. `set` is the id of the list of timers that were set.
     pub shape: u32,
     pub set: u32,
     /// A bit for each pending timer that is free, and therefore left out.
@@ -155,8 +155,7 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// The zone in which each timer is replaced by its image, which is in the shape with this
-    /// number.
+    /// Replaces each timer of a zone by its entry in `images`. `shape` must contain those images.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
@@ -175,7 +174,8 @@ impl Zones {
         }
     }
 
-    /// The least zone that includes two zones with the same timers. Its times count from the present.
+    /// The least zone that includes two zones with the same timers. Its times count from the
+    /// present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
@@ -200,8 +200,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// `set` has the timers that [`Firing::set`] stands for. The timer that has fired is among them
-    /// if it is still pending.
+    /// Returns the zone after a firing. `set` lists the timers that [`Firing::set`] stands for,
+    /// including the timer that fired if it is pending again.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
