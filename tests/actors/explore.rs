@@ -1,4 +1,4 @@
-//! The responses behind Stateright's page. The suite `explorer` opens the page in a browser.
+//! Stateright's page and its responses. The suite `explorer` has more tests in a browser.
 
 use quorate_test_support::http;
 use serde_json::Value;
@@ -8,9 +8,12 @@ use crate::start;
 /// The status once the search has ended.
 fn final_status(arguments: &str) -> Value {
     let mut server = start(&format!("explore {arguments} --address 127.0.0.1:0"));
-    let host = server.announced_host();
+    status_at_end(&server.announced_host())
+}
+
+fn status_at_end(host: &str) -> Value {
     loop {
-        let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
+        let status: Value = serde_json::from_str(&http::get(host, "/.status")).unwrap();
         if status["is_running"] == false {
             return status;
         }
@@ -86,4 +89,63 @@ fn a_single_step_is_served_without_its_alternatives() {
     let [all, one] = ["/.states/0", "/.step/0/1"]
         .map(|path| serde_json::from_str::<Vec<Value>>(&http::get(&host, path)).unwrap());
     assert_eq!((one.len(), &one[0]["svg"]), (1, &all[1]["svg"]));
+}
+
+#[test]
+fn the_slowest_sampled_run_opens_and_does_not_look_exhaustive() {
+    let mut server = start(
+        "sample paxos --runs 5 --property leads --format json --explore --address 127.0.0.1:0",
+    );
+    server.line();
+    let status = status_at_end(&server.announced_host());
+    assert!(
+        status["done"] == false && status["properties"][0][2].is_string(),
+        "{status}"
+    );
+    assert!(
+        status["properties"][0][1]
+            .as_str()
+            .unwrap()
+            .contains("slowest sampled run"),
+        "{status}"
+    );
+}
+
+#[test]
+#[ignore = "needs Chromium: .ci/run runs it"]
+fn a_browser_follows_the_counterexample_of_figure_8() {
+    let mut server = start("explore raft --mutant figure-8 --address 127.0.0.1:0");
+    let host = server.announced_host();
+    let steps = status_at_end(&host)["opens"]
+        .as_str()
+        .unwrap()
+        .matches('/')
+        .count();
+    let mut browser = std::process::Command::new("chromium");
+    browser.args([
+        "--headless",
+        "--no-sandbox",
+        "--no-proxy-server",
+        "--virtual-time-budget=30000",
+        "--dump-dom",
+    ]);
+    browser.args([
+        format!("--user-data-dir={}/chromium", crate::SCRATCH),
+        format!("http://{host}/"),
+    ]);
+    let page = String::from_utf8(
+        browser
+            .output()
+            .expect("tools/install installs Chromium")
+            .stdout,
+    )
+    .unwrap();
+    let (_, path) = page.split_once("<ol class=\"path-list").expect(&page);
+    let (path, _) = path.split_once("</ol>").unwrap();
+    // The path begins with "Pre-init" and "Init".
+    assert_eq!(path.matches("<li").count(), steps + 2, "{path}");
+    assert!(
+        path.contains("term 4") && page.contains("Counterexample found") && page.contains("<svg"),
+        "{page}"
+    );
 }

@@ -82,6 +82,7 @@ fn bad_arguments_are_refused_with_their_cause() {
             "from the least to the longest",
         ),
         ("sample raft --delay-ms NaN", "number of milliseconds"),
+        ("sample raft --within-ms 99000", "exceeds the horizon"),
         ("sample raft --down 2", "tolerates no set of 2"),
         ("sample raft --property blue", "a leader exists"),
         ("sample raft --election-max-milliseconds 1", "is below"),

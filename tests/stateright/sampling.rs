@@ -304,3 +304,18 @@ fn only_a_lease_that_counts_from_its_arrival_is_violated_and_only_with_delays() 
         "{text}"
     );
 }
+
+#[test]
+fn a_goal_that_is_lost_after_a_long_calm_counts_in_every_run() {
+    let beat = SetFor(0, 10, 10);
+    let check = timed(lossy([script(&[
+        (0, Start, &[beat]),
+        (ANY, Timer(0), &[Increment, beat]),
+    ])]));
+    let check =
+        check.with_liveness(|it| it.eventually_always(GOAL, |all| ![0, 30].contains(all[0].1)));
+    assert_eq!(
+        from_start(&check, [0, 0]).distributions[0].mean,
+        Some(milliseconds(310))
+    );
+}

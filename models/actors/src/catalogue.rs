@@ -8,10 +8,10 @@ use std::time::Duration;
 use clap::{Args, Command, FromArgMatches, Subcommand};
 use itertools::Itertools;
 use quorate::protocol::Protocol;
-use quorate_checker::Sampling;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
 use quorate_checker::report::SampleReport;
+use quorate_checker::{Beginning, Sampling};
 use serde_json::{Value, json};
 
 use crate::mutants::{self, Code, Mutant, delays};
@@ -67,6 +67,8 @@ pub struct SampledLine {
     pub within: Duration,
     /// A planted bug that misses the time limit. Its `breaks` field names the sampled property.
     pub mutant: MutantSummary,
+    /// How the runs begin. An empty list means every way that applies.
+    from: Vec<Beginning>,
 }
 
 impl SampledLine {
@@ -76,6 +78,9 @@ impl SampledLine {
     /// Selects the sampled property in `settings`, and sets its required quantile.
     pub fn apply_to(&self, settings: &mut Sampling) {
         (settings.percent, settings.within) = (Self::PERCENT, Some(self.within));
+        if settings.from.is_empty() {
+            settings.from.clone_from(&self.from);
+        }
         settings.property = vec![self.mutant.breaks.to_owned()];
     }
 }
@@ -371,16 +376,20 @@ impl Model {
             within: u64,
         ) -> SampledLine {
             SampledLine {
+                // Few random walks leave a transaction open.
+                from: Vec::from_iter(
+                    matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
+                ),
                 size: mutant.size,
                 within: Duration::from_millis(within),
                 mutant: model.summaries(&[mutant]).remove(0),
             }
         }
         match self {
-            Self::TwoPhaseCommit(_) => line(self, delays::two_phase_commit(), 4500),
-            Self::Paxos(_) => line(self, delays::paxos(), 1000),
-            Self::Raft(_) => line(self, delays::raft(), 6000),
-            Self::MultiPaxos(_) => line(self, delays::multi_paxos(), 1000),
+            Self::TwoPhaseCommit(_) => line(self, delays::two_phase_commit(), 250),
+            Self::Paxos(_) => line(self, delays::paxos(), 450),
+            Self::Raft(_) => line(self, delays::raft(), 3000),
+            Self::MultiPaxos(_) => line(self, delays::multi_paxos(), 600),
         }
     }
 

@@ -31,7 +31,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use clap::Args;
+use clap::Parser;
 use itertools::Itertools;
 use quorate::multi_paxos::{self as paxos, Ballot, Output, Published, Role, Rules, Slot};
 use quorate::protocol::ProcessId;
@@ -244,7 +244,7 @@ fn has_applied(running: &Running<'_, Node<MultiPaxos>>, command: u8) -> bool {
 }
 
 /// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
 pub struct Size {
     /// Servers

@@ -30,7 +30,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use clap::Args;
+use clap::Parser;
 use itertools::{Itertools, iproduct};
 use quorate::paxos::{Learner, Output, Progress, Proposer, Quorums, Request, Rules, State, Timer};
 use quorate::timing::PaxosTimeouts;
@@ -208,7 +208,7 @@ fn is_decided(running: &Running<'_, Node<Paxos>>) -> bool {
 }
 
 /// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
 pub struct Size {
     /// Competing proposers

@@ -30,7 +30,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use clap::Args;
+use clap::Parser;
 use itertools::{Itertools, iproduct};
 use quorate::protocol::ProcessId;
 use quorate::raft::{
@@ -297,7 +297,7 @@ fn has_applied(running: &Running<'_, Node<Raft>>, command: u8) -> bool {
 }
 
 /// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
 pub struct Size {
     /// Competing servers

@@ -29,7 +29,7 @@
 
 use std::collections::BTreeSet;
 
-use clap::Args;
+use clap::Parser;
 use itertools::Itertools;
 use quorate::two_phase_commit::{
     COORDINATOR, Decision, Output, Request, Rules, State, Status, TransactionId,
@@ -213,7 +213,7 @@ fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
 }
 
 /// The size of the model.
-#[derive(Args, Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Parser, Serialize)]
 #[non_exhaustive]
 pub struct Size {
     /// Participants, besides the coordinator

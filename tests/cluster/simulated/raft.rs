@@ -82,7 +82,7 @@ const MISCONFIGURED: [(&str, Change, Violation, &str); 7] = [
         "SlowElections",
         |_, settings| settings.service.election *= 8,
         Late,
-        "a write after the",
+        "the median of the failovers",
     ),
     (
         "UnflushedRecords",

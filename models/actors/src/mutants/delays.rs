@@ -23,18 +23,24 @@ fn fix<P: Protocol>(timers: &mut Timers<P>, timer: &P::Timer, divisor: u32) {
 }
 
 pub fn two_phase_commit() -> Mutant<TwoPhaseCommit, dyn tpc::Rules> {
-    Code::<TwoPhaseCommit, _>::retiming(|_, _, timers, _| {
-        for (_, range) in timers
-            .iter_mut()
-            .filter(|it| matches!(it.0, tpc::Timer::Deadline(_)))
+    Code::<TwoPhaseCommit, _>::tampering(|state, input| {
+        if let Input::Receive {
+            from,
+            message: tpc::Message::Acknowledge { transaction },
+        } = input
+            && let tpc::State::Coordinator(own) = state
+            && let Some(tpc::Progress::Committed { unacknowledged, .. }) =
+                own.transactions.get(transaction)
+            && unacknowledged.first() != Some(from)
         {
-            *range = range.as_ref().map(|it| *it.start()..=*it.end() * 2);
+            // The coordinator ignores an unknown transaction.
+            transaction.number = 0;
         }
     })
     .named(
-        "late-deadline",
+        "acknowledges-in-order",
         "the coordinator forgets",
-        "the coordinator's deadline may take twice as long",
+        "the coordinator ignores an acknowledgement that overtakes a lower participant's",
     )
 }
 

@@ -39,7 +39,17 @@ fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, Str
         .positions(|it| names.contains(&it.name) || names.is_empty() && it.expected)
         .collect_vec();
     for index in &selected {
-        let Target { name, downs, .. } = &mut targets[*index];
+        let Target {
+            name,
+            downs,
+            quantile,
+            ..
+        } = &mut targets[*index];
+        if settings.within.or(quantile.map(|it| it.1)) > Some(settings.horizon) {
+            return Err(format!(
+                "the time demanded of {name:?} exceeds the horizon: raise --horizon-ms"
+            ));
+        }
         let count = settings
             .down
             .or(downs.iter().map(Vec::len).max())
@@ -125,6 +135,7 @@ impl<'a> Collector<'a> {
                 target,
                 from,
                 seed: 0,
+                is_whole: target.is_none(),
                 is_open: Vec::new(),
                 recorded: 0..0,
             };
@@ -179,7 +190,8 @@ impl<'a> Collector<'a> {
             .add(title, is_violation, &course.moments)
     }
 
-    /// Returns the seed and the wait of each run whose goal was due.
+    /// Returns the seed and the wait of each run whose goal was due. If one run loses its goal late,
+    /// all runs are repeated up to the horizon.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),
@@ -201,17 +213,25 @@ impl<'a> Collector<'a> {
                     }
                     .run(self.sampler, &self.targets, &self.monitor)
                 };
-                catch_unwind(AssertUnwindSafe(run)).map(|(wait, course)| (wait, course.shown))
+                catch_unwind(AssertUnwindSafe(run))
+                    .map(|(wait, course)| (wait, course.shown, course.has_relapsed))
             });
             for (&seed, result) in batch.iter().zip(results) {
-                let (wait, shown) = result.map_err(|it| {
+                let (wait, shown, has_relapsed) = result.map_err(|it| {
                     self.report.panic = Some(format!("{} (seed {seed})", panic_message(&*it)));
                     "when the model panicked".to_owned()
                 })?;
+                if has_relapsed && !trial.is_whole {
+                    trial.is_whole = true;
+                    return self.run_all(trial);
+                }
                 waits.extend(wait.map(|it| (seed, it)));
                 for (index, states) in shown {
                     let it = &mut self.report.observations[index];
-                    if *it.seed.get_or_insert(seed) == seed && it.expected != it.is_witness {
+                    if *it.seed.get_or_insert(seed) == seed
+                        && it.counterexample.is_none()
+                        && it.expected != it.is_witness
+                    {
                         let name = it.property;
                         self.report.observations[index].counterexample = Some(self.record(
                             &Trial {

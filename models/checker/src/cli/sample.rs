@@ -52,9 +52,15 @@ fn print_distributions(all: &[Distribution]) {
             .map(|it| format!("; demanded: {it}"))
             .unwrap_or_default()
     ));
-    let mut table = Table::new([
-        "from", "runs", "stuck", "mean ms", "median", "99%", "max", "",
-    ]);
+    let mut table = Table::new(
+        ["from", "runs", "stuck", "mean ms", "median", "99%", "max"]
+            .into_iter()
+            .chain(
+                all.iter()
+                    .any(|it| it.within.is_some() || it.runs == 0)
+                    .then_some("result"),
+            ),
+    );
     for it in all {
         let verdict = match (it.is_met, it.within) {
             _ if it.runs == 0 => "the goal was never false",

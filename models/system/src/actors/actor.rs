@@ -21,7 +21,7 @@ pub type Permits<P> =
     Arc<dyn Fn(ProcessId, &<P as Protocol>::State, &<P as Protocol>::Timer) -> bool + Send + Sync>;
 
 /// A process of a protocol, as an actor. An `ActorModel` has one for each id, in order.
-#[deprecated(since = "0.1.2", note = "use `quorate_actors::adapter::Node`")]
+#[deprecated(since = "0.1.2", note = "use `quorate_actors::adapter::Node::all`")]
 #[derive(Clone)]
 #[derive_where(Debug; P)]
 #[doc(hidden)]

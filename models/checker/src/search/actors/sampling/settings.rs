@@ -46,7 +46,7 @@ pub struct Sampling {
     /// Begin each failover at a timeout of a failing actor, such as its last heartbeat
     #[arg(long, global = true)]
     pub at_timeout: bool,
-    /// A run that waits longer is stuck; one ends once its goal has lasted for a tenth of this
+    /// A run that waits longer is stuck; most end once their goal has lasted for a tenth of this
     #[arg(long = "horizon-ms", global = true, value_name = "MS", default_value = "20000", value_parser = duration)]
     pub horizon: Duration,
     /// Demand that --percent of the runs reach each goal within this time

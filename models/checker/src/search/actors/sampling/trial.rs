@@ -12,6 +12,8 @@ use crate::search::monitor::Monitor;
 
 /// The number of steps between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
+/// Most runs end once their goal has lasted for a while. One in this many goes on to the horizon.
+const WHOLE_EVERY: u64 = 20;
 
 /// A liveness property.
 pub struct Target {
@@ -47,6 +49,8 @@ pub struct Course {
     pub woken: Option<Id>,
     /// Whether time stands still, or messages multiply without end.
     pub is_flooded: bool,
+    /// Whether the goal became false again after most runs would have ended.
+    pub has_relapsed: bool,
     /// The index of each property shown so far, and the run's length in states when it was shown.
     pub shown: Vec<(usize, usize)>,
     /// The states whose numbers are in `Trial::recorded`.
@@ -72,6 +76,8 @@ pub struct Trial<'a> {
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
+    /// Whether the run goes on to the horizon, whatever its seed.
+    pub is_whole: bool,
     /// Whether each state or step property still has to be evaluated.
     pub is_open: Vec<bool>,
     pub recorded: std::ops::Range<usize>,
@@ -93,6 +99,12 @@ pub struct Wait {
     pub time: Duration,
     /// The numbers of the states to print for this wait.
     pub states: std::ops::Range<usize>,
+}
+
+/// Takes the next step up to a time, unless a limit has been reached.
+fn advance(world: &mut dyn World, until: Duration, monitor: &Monitor<'_>) -> bool {
+    (!world.course().states.is_multiple_of(CHECK_EVERY) || monitor.limit(0, 0).is_none())
+        && world.step(until)
 }
 
 impl Trial<'_> {
@@ -157,7 +169,7 @@ impl Trial<'_> {
         let period = world.course().longest_timer.min(self.settings.horizon);
         let moment =
             world.course().now + Duration::from_micros(random.u64(..=period.as_micros() as u64));
-        while world.step(moment) {}
+        while advance(world, moment, monitor) {}
         let breaking = all[own]
             .downs
             .iter()
@@ -167,7 +179,7 @@ impl Trial<'_> {
             .choice(breaking)
             .or_else(|| random.choice(&all[own].downs))?;
         while self.settings.at_timeout
-            && world.step(moment + period)
+            && advance(world, moment + period, monitor)
             && world.course().woken.is_none_or(|it| !down.contains(&it))
         {}
         let last_healthy = world.course().states - 1;
@@ -192,11 +204,8 @@ impl Trial<'_> {
         monitor: &Monitor<'_>,
     ) -> Option<Wait> {
         let (horizon, begin) = (self.settings.horizon, world.course().now);
-        let least_calm = if goals.is_empty() {
-            horizon
-        } else {
-            horizon / 10
-        };
+        let is_whole = self.is_whole || self.seed.is_multiple_of(WHOLE_EVERY);
+        let earliest_end = if is_whole { begin + horizon } else { begin };
         let (mut since, mut entered, mut was_waiting, mut longest) =
             (begin, begin, false, None::<Wait>);
         loop {
@@ -207,6 +216,8 @@ impl Trial<'_> {
                 longest_timer,
                 ..
             } = *world.course();
+            let calm = longest_timer.clamp(horizon / 10, horizon);
+            world.course().has_relapsed |= is_waiting && !was_waiting && now > entered + calm;
             if has_trigger && !was_waiting {
                 since = now;
             }
@@ -219,9 +230,9 @@ impl Trial<'_> {
             }
             let until = match is_waiting {
                 true => since + horizon,
-                false => entered.min(begin + horizon) + longest_timer.clamp(least_calm, horizon),
+                false => earliest_end.max(entered.min(begin + horizon) + calm),
             };
-            if states % CHECK_EVERY == 0 && monitor.limit(0, 0).is_some() || !world.step(until) {
+            if !advance(world, until, monitor) {
                 let is_stuck = is_waiting || world.course().is_flooded;
                 return is_stuck
                     .then_some(Wait {

@@ -1,0 +1,48 @@
+# Runs .ci/run on each change, and each part of .ci/nightly once a day.
+name: checks
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  list:
+    runs-on: ubuntu-latest
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          {
+            echo .ci/run
+            if [[ $GITHUB_EVENT_NAME =~ schedule|workflow_dispatch ]]; then
+              sed -n 's|^\([a-z]*\): .*|.ci/nightly \1|p' .ci/parts
+            fi
+          } | jq --raw-input --null-input --raw-output '"commands=\([inputs])"' >>"$GITHUB_OUTPUT"
+
+  check:
+    needs: list
+    runs-on: ubuntu-latest
+    # tools/install needs Debian's packages.
+    container:
+      image: rust:1
+      options: --init --shm-size 1g
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.list.outputs.commands) }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # tools/released builds earlier commits.
+          fetch-depth: 0
+      - run: git config --global safe.directory '*' && rustup component add clippy rustfmt
+      - run: ${{ matrix.command }}
