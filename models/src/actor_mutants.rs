@@ -1,8 +1,8 @@
-//! The instances in which Stateright's `ActorModel` exposes each mutant.
+//! Chooses the instance in which Stateright's `ActorModel` exposes each mutant.
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// An exception to the default, which checks a mutant in its own instance with an atomic disk.
+/// By default, a mutant is checked in its own instance with an atomic disk. This is an exception.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
@@ -16,7 +16,7 @@ pub(crate) enum Exception {
     },
 }
 
-/// All mutants of a model in an `ActorModel`.
+/// Pairs each of `mutants` with the instance and flags that expose it in an `ActorModel`.
 pub(crate) fn actor_mutants(
     mutants: Vec<MutantSummary>,
     exceptions: &[Exception],

@@ -1,4 +1,4 @@
-//! The models of `cargo actors`, each as an instance of its protocol.
+//! Offers each model of `cargo actors` as an instance of its protocol.
 
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::entry::{FixedInstance, InstanceSummary};

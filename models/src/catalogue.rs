@@ -1,4 +1,4 @@
-//! All models, as the command line sees them.
+//! Lists the models that the command line offers.
 
 use quorate_checker::entry::{Entry, UsageError, find};
 
@@ -43,7 +43,7 @@ pub static MODELS: &[&dyn Entry] = &[
     &Declared::<SketchesEntry>::ENTRY,
 ];
 
-/// The model of this name.
+/// Looks up a model by name.
 ///
 /// # Errors
 ///

@@ -1,5 +1,5 @@
-//! A model is declared once, in its `entry.rs`. The catalogue's [`Family`] and the released one
-//! both follow from that [`Declaration`].
+//! A model is declared once, in its `entry.rs`. That [`Declaration`] yields two implementations of
+//! [`Family`]: one has all parameters, and the other has only the released parameters.
 
 use std::marker::PhantomData;
 
@@ -42,7 +42,7 @@ pub(crate) use features;
 pub(crate) trait Declaration: Sized + Sync + 'static {
     /// The public parameter struct. Adding a field to it would be a breaking change.
     type Parameters: Args + Clone + Serialize + 'static;
-    /// The parameters that were added later.
+    /// The parameters that were added after `Parameters` was released.
     type Added: Args + Clone + Default + PartialEq + Serialize + 'static;
 
     const NAME: &'static str;
@@ -52,7 +52,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// Replacements for the combinations and the swarm that use none of the added flags.
+    /// The released API's `COMBINATIONS` and `SWARM`, which use no flag of `Added`.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// The mutants that `--framework actor-model` does not find in their own instances. `None` if

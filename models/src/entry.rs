@@ -59,8 +59,8 @@ where
 /// The assumption of a model whose liveness needs a synchronous system.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// The choices of `--liveness` for a protocol that needs partial synchrony, with its `own` flags.
-/// The first has short FIFO links, because the full search needs every state.
+/// The sets of flags that `--liveness` tries if a protocol needs partial synchrony. Each includes
+/// `own`. The first set has short FIFO links, because the full search must visit every state.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

@@ -1,4 +1,4 @@
-//! The named instances of a model, which are parsed once.
+//! Parses a model's named instances once, and caches them.
 
 use std::sync::OnceLock;
 
@@ -68,7 +68,6 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
     }
 }
 
-/// Converts an instance's parameters to another type.
 pub(crate) fn map<P, Q>(instance: Instance<P>, change: fn(P) -> Q) -> Instance<Q> {
     Instance {
         name: instance.name,

@@ -38,7 +38,7 @@ fn limit_arenas() {
     command
         .arg0(arguments.next().unwrap_or_default())
         .args(arguments);
-    // This returns only if it fails, and the program then continues with the default.
+    // `exec` returns only if it fails. The program then keeps the default number of arenas.
     let _ = command
         .env(VARIABLE, (bytes >> 30).max(1).to_string())
         .exec();

@@ -18,11 +18,11 @@ pub struct Exhibit {
     pub mutant: &'static str,
     /// The model of that mutant.
     pub model: &'static str,
-    /// The bug reports, as a repository and an issue or pull request number. The best is first.
+    /// The bug reports, best first. Each is a repository and an issue or pull request number.
     pub seen: &'static [(&'static str, u32)],
     /// Whether Quorate had the bug itself.
     pub here: bool,
-    /// How the bug of the first report was found.
+    /// How the bug was found, according to the first report in `seen`.
     pub found: Found,
     /// The kind of property that the bug violates.
     pub harm: Harm,
@@ -93,7 +93,6 @@ const fn of_multi_paxos(
 }
 
 impl Exhibit {
-    /// Marks the bug as one that Quorate also had.
     const fn and_here(self) -> Self {
         Self { here: true, ..self }
     }

@@ -1,5 +1,5 @@
-//! The named mutants of the models. [`quorate_system::mutant`] has the ways to put a bug into a
-//! protocol, and is re-exported here.
+//! Defines the named mutants of the models. Re-exports [`quorate_system::mutant`], which injects
+//! bugs into protocols.
 
 use derive_where::derive_where;
 use quorate::protocol::Protocol;

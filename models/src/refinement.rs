@@ -1,4 +1,4 @@
-//! The command `refinement`: how early mutants are detected with and without the refinement.
+//! The command `refinement` compares how early mutants are detected with and without refinement.
 
 use std::sync::atomic::AtomicUsize;
 
@@ -101,7 +101,7 @@ pub struct Detection {
 }
 
 impl Detection {
-    /// Searches for a violation of the mutant's own property, or else of the refinement.
+    /// Searches for a violation of the mutant's property, or of the refinement if `by_refinement`.
     ///
     /// # Errors
     ///

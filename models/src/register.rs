@@ -130,7 +130,7 @@ impl History {
         })
     }
 
-    /// The invocations and the responses, in the order of time. Clients are numbered from 1.
+    /// Formats the invocations and responses in chronological order. Clients are numbered from 1.
     fn events<V: Debug>(&self, shown: fn(Value) -> V) -> String {
         let (culprit, mut events) = (self.culprit(), Vec::new());
         for (at, it) in self.operations.operations().iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Implements [`Family`] with the released parameters, for compatibility. New models need no entry.
+//! Implements [`Family`] with the released parameters, for compatibility. New models can omit this.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

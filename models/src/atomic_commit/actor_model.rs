@@ -1,4 +1,4 @@
-//! Protocols of atomic commit in Stateright's `ActorModel`.
+//! Runs atomic commit protocols in Stateright's `ActorModel`.
 //!
 //! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::actor::{ActorTimer, ProcessActor};
 
-/// A protocol's processes as actors, and how many participants there are.
+/// A protocol's processes as actors. The `u16` is the number of participants.
 pub type Actors<P> = ActorModel<ProcessActor<P>, u16>;
 /// A state of the actor model.
 pub type ActorsState<P> = ActorModelState<ProcessActor<P>>;

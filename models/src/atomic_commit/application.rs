@@ -26,7 +26,7 @@ pub struct Clients {
     pub requests: RequestOrder,
 }
 
-/// The outputs about one transaction, and the processes that made them.
+/// Records which processes have produced each output about one transaction.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Told {
     /// Whether the transaction has begun.
@@ -98,7 +98,7 @@ impl Clients {
     }
 }
 
-/// The transaction of a Prepare of either protocol.
+/// The transaction that `message` names, if it is a Prepare of two-phase or three-phase commit.
 fn prepared_transaction(message: &dyn Any) -> Option<TransactionId> {
     match (message.downcast_ref(), message.downcast_ref()) {
         (Some(two_phase_commit::Message::Prepare { transaction, .. }), _)

@@ -14,7 +14,7 @@ pub fn epochs(environment: &Environment) -> usize {
     }
 }
 
-/// The transaction of a case.
+/// The transaction that case number `case` checks.
 pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     let transactions = usize::from(clients.transactions);
     TransactionId {
@@ -23,14 +23,14 @@ pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     }
 }
 
-/// The participant and the transaction of a case.
+/// The transaction and the participant that case number `case` checks.
 pub fn participant(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let participants = usize::from(clients.participants);
     let participant = ProcessId((case % participants + 1) as u16);
     (transaction(clients, case / participants), participant)
 }
 
-/// The process, the coordinator included, and the transaction of a case.
+/// The transaction and the process that `case` checks. The process may be the coordinator.
 pub fn process(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let processes = usize::from(clients.participants) + 1;
     let process = ProcessId((case % processes) as u16);

@@ -1,4 +1,4 @@
-//! Protocols of atomic commit side by side: which failures they survive.
+//! Compares atomic commit protocols by the failures that they survive.
 
 use quorate_checker::report::{AddedTable, Cell, json_line};
 use quorate_checker::{Answer, Condition, Fairness, Options, Property, Strength};
@@ -31,7 +31,7 @@ pub struct Compared {
     pub survivals: Vec<Option<Survival>>,
 }
 
-/// Protocols side by side.
+/// The results of each protocol in each environment.
 #[derive(Clone, Debug, Serialize)]
 pub struct Comparison {
     /// The number of participants in each protocol.
@@ -190,7 +190,7 @@ decides: every participant that votes Yes and eventually stays up decides.
 Timeouts are accurate and messages are not duplicated, except in the last row.
 Two-phase commit uses presumed abort.";
 
-/// The table's label for one of [`environments`], whose names also identify them in JSON.
+/// The table's label for one of [`environments`]. JSON output uses the original name.
 fn label(environment: &str) -> &str {
     match environment {
         "nothing" => "none",

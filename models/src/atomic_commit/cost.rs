@@ -1,4 +1,4 @@
-//! The cost of a transaction, measured on the model.
+//! Measures the cost of a transaction on the model.
 
 use quorate::atomic_commit::Request;
 use quorate::protocol::ProcessId;

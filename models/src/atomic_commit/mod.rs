@@ -26,13 +26,13 @@ use application::View;
 pub trait AnyAtomicCommit: Protocol<Request = Request, Output = Output, State: Shown> {}
 impl<P: Protocol<Request = Request, Output = Output, State: Shown>> AnyAtomicCommit for P {}
 
-/// The state of a process that takes part in atomic commit, for the Explorer.
+/// Describes the state of an atomic commit process for the Explorer.
 pub trait Shown {
-    /// The facts of the process: its progress in each transaction that it remembers.
+    /// Lists the process's progress in each transaction that it remembers.
     fn facts(&self) -> Vec<Fact>;
 }
 
-/// The phase of a transaction, and a line for each participant in it.
+/// Returns a line with `phase`, followed by a line with each participant's `standing`.
 pub(crate) fn each(
     phase: &str,
     participants: &BTreeSet<ProcessId>,
@@ -48,10 +48,10 @@ properties! {
     /// AC1, agreement: no two processes decide differently, the coordinator included.
     pub AGREEMENT = "agreement (AC1)",
         title "All processes that decide reach the same decision (AC1)";
-    /// AC2, stability: no process contradicts its own decision, also across a crash.
+    /// AC2, stability: no process contradicts its own decision, even after a crash.
     pub STABILITY = "stability (AC2)",
         title "A process never reverses its decision (AC2)";
-    /// AC3, validity: commit only if all participants have promised.
+    /// AC3, validity: a transaction commits only if all participants have voted Yes.
     pub VALIDITY = "validity (AC3)",
         title "A transaction commits only if all vote Yes (AC3)";
     /// AC4: if nothing fails and all vote Yes, all commit.
@@ -107,7 +107,7 @@ pub fn aborts(view: &View) -> bool {
     view.transactions.values().any(|t| !t.aborted.is_empty())
 }
 
-/// The bounds of an instance of either protocol.
+/// The bounds of an instance of two-phase or three-phase commit.
 pub(crate) fn bounds(parameters: &Value) -> Bounds {
     let sizes = Sizes::of(parameters).main("participants", "participant");
     // One transaction is the ordinary case.
@@ -117,7 +117,7 @@ pub(crate) fn bounds(parameters: &Value) -> Bounds {
     }
 }
 
-/// The Explorer's free-play settings for either protocol.
+/// The Explorer's free-play settings for two-phase or three-phase commit.
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

@@ -1,4 +1,4 @@
-//! The declaration of the ledger: how it is built, checked and presented.
+//! Declares how the ledger model is built, checked and presented.
 
 use quorate::ledger::Ledger;
 use quorate::three_phase_commit::ThreePhaseCommit;
@@ -125,7 +125,7 @@ impl Declaration for LedgerEntry {
     }
 }
 
-/// The published ledger has the type of its mutants, so generic code is compiled once for both.
+/// The correct ledger and its mutants share a type, so generic code is compiled only once.
 fn claimed<P: Checked>(
     parameters: &All<LedgerEntry>,
     ledger: Mutated<Ledger<P>>,

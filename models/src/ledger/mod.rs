@@ -74,7 +74,7 @@ pub struct Clients {
 /// The clients' requests and responses, and the shards' outputs.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct View {
-    /// The tickets of the transfers that were asked for.
+    /// The tickets of the transfers that clients have requested.
     pub asked: BTreeSet<Ticket>,
     /// The outcomes that clients have received.
     pub finished: BTreeMap<Ticket, Decision>,
@@ -82,7 +82,7 @@ pub struct View {
     pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
     /// The transactions that were in doubt at some shard at some time.
     pub prepared: BTreeSet<TransactionId>,
-    /// The transfers that were acknowledged as committed when the balance was requested.
+    /// The transfers that were already acknowledged as committed when the read began.
     pub reads: Option<BTreeSet<Ticket>>,
     /// The balances that reads have returned.
     pub balances: BTreeSet<Amount>,
@@ -291,7 +291,7 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     properties.into_iter().map(without_network).collect()
 }
 
-/// The goal after any faults. The coordinator must recover, but one shard may stay down.
+/// The liveness goal once faults end. The coordinator must recover, but one shard may stay down.
 fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
     let is_idle = |process: &&Process<P>| match process.state().map(|state| &state.role) {
         Some(Role::Shard(shard)) => {

@@ -56,7 +56,7 @@ pub(crate) struct Added {
 }
 
 impl Default for Parameters {
-    /// One transfer above two-phase commit, in an asynchronous network without crashes.
+    /// Runs one transfer with two-phase commit, on an asynchronous network without crashes.
     fn default() -> Self {
         Self {
             commitment: Commitment::TwoPhaseCommit,

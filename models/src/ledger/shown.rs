@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: commit state, transfers, balances and changes.
+//! Shows a process's commit state, transfers, balances and changes in the Explorer.
 
 use itertools::Itertools;
 use quorate::ledger::{Change, Role, State};

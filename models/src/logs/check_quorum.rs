@@ -1,4 +1,4 @@
-//! CheckQuorum deposes a leader only if no quorum has responded during its whole period.
+//! Checks that CheckQuorum deposes a leader only if no quorum has responded for a whole period.
 //!
 //! The property is checked by induction over a leader's steps, so it needs no history. Every step
 //! must preserve this invariant: `heard` has every server that has responded in the current
@@ -15,8 +15,8 @@ properties! {
     pub(crate) KEEPS_LEADER = "a leader steps down only after a whole period without a quorum";
 }
 
-/// `responder` is the sender of the step's input, if that is a response in the leader's term.
-/// `period` is in heartbeats.
+/// `responder` is the sender of the step's input, if the input is a response in the leader's term.
+/// `period` is measured in heartbeats.
 pub(crate) fn keeps_leader<P: AnyLog<Timer = Timer>>(
     step: &ProtocolStep<'_, P>,
     responder: Option<ProcessId>,

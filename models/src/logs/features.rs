@@ -6,8 +6,8 @@ use quorate::replicated_log::{Entry, Sending, StateMachine};
 use super::LogState;
 use super::situations::{campaigns_after_pre_votes, installs, waits_for_window};
 
-/// Whether a server's step between these states exercises the named feature. Features that depend
-/// on the state machine are recognised by the applications instead.
+/// Whether a server's step from `before` to `state` exercises `feature`. Features that depend on
+/// the state machine are recognised by the applications instead.
 pub(crate) fn is_exercised<M: StateMachine, S: LogState<M>>(
     feature: &str,
     before: &S,

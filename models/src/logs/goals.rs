@@ -15,16 +15,16 @@ properties! {
     pub(crate) SERVES = "a settled cluster responds to a new command and a new read";
 }
 
-/// The new client. No other client has its id, its ticket or its command.
+/// The client that starts after faults end. Its id, ticket and command are unique.
 const CLIENT: ClientId = ClientId([0x80; 16]);
 const TICKET: Ticket = 1000;
 const COMMAND: u8 = 200;
 
 type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 
-/// The goals that apply to an instance. Each model has its own names for the optional ones.
+/// The goals that apply to an instance. Each model chooses the names of the optional goals.
 pub(crate) struct Goals<V> {
-    /// The number of servers, and the first one that may stay down.
+    /// The number of servers, and the lowest id of a server that may stay down.
     pub servers: (u16, u16),
     pub transfers_end: Option<&'static str>,
     pub reads_end: Option<&'static str>,
@@ -99,7 +99,7 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// The request to a settled leader. A leader that is transferring leadership would refuse it.
+/// Addresses `request` to the `settled_leader`, unless a leadership transfer would make it refuse.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

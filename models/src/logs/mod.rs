@@ -35,7 +35,7 @@ impl<P> AnyLog for P where
 {
 }
 
-/// The part of a server's state that both protocols have.
+/// The part of a server's state that Raft and Multi-Paxos have in common.
 pub(crate) struct Replica<'a, M: StateMachine> {
     /// Raft's term, or the promised ballot.
     pub term: Term,
@@ -84,11 +84,11 @@ impl<'a, M: StateMachine> Replica<'a, M> {
     }
 }
 
-/// The state of a server of either protocol.
+/// The state of a Raft or Multi-Paxos server.
 pub(crate) trait LogState<M: StateMachine> {
     fn replica(&self) -> Replica<'_, M>;
 
-    /// The leader that the server `me` knows, which may be itself.
+    /// The current leader according to server `me`. The leader may be `me`.
     fn known_leader(&self, me: ProcessId) -> Option<ProcessId>;
 
     /// The entries after the snapshot.

@@ -1,4 +1,4 @@
-//! A leader's windows and pending reads stay within its [`Limits`], which keeps searches finite.
+//! Checks that a leader's windows and pending reads obey its [`Limits`], so searches stay finite.
 
 use quorate::replicated_log::{Limits, Register, Sending};
 use quorate_checker::{Growth, Property};

@@ -41,7 +41,7 @@ properties! {
 
 type Server<'a> = Replica<'a, Register>;
 
-/// The condition of one of the properties above.
+/// The condition of the reachability property called `name`.
 ///
 /// # Panics
 ///
@@ -102,7 +102,7 @@ fn has_session(server: &Server<'_>) -> bool {
     server.applied.sessions.iter().next().is_some()
 }
 
-/// A server compacts only committed entries, so a longer snapshot must come from another server.
+/// A server compacts only committed entries, so it must have received any snapshot beyond them.
 pub(super) fn installs<M: StateMachine>(before: &Replica<'_, M>, now: &Replica<'_, M>) -> bool {
     now.compacted > before.commit
 }

@@ -29,7 +29,7 @@ const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
 
-/// The writer's number in the history. The number of a reader is its ticket, from 1.
+/// The writer's number in the history. Readers are numbered by their tickets, which start at 1.
 const WRITER: u16 = 0;
 
 type AnyProposal = Proposal<OrMembership<u8>>;
@@ -37,7 +37,7 @@ type AnyProposal = Proposal<OrMembership<u8>>;
 /// The operator and the clients. The parameters say what they may do.
 pub struct Operator {
     parameters: Parameters,
-    /// The servers' rules. The bounds and some properties ask them what a server would do.
+    /// The servers' rules. The bounds and some properties use them to predict a server's behaviour.
     pub(super) rules: &'static dyn Rules,
 }
 
@@ -61,13 +61,13 @@ impl Debug for Operator {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// For each index, the terms of the entries that were reported as committed there, each with
-    /// the lowest term of a server that reported it.
+    /// Maps each index to the terms of the entries that were reported as committed there. Each
+    /// entry's term maps to the lowest term in which a server reported that entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each change, command or session was proposed.
     pub proposed: BTreeMap<AnyProposal, u8>,
     session: Option<Index>,
-    /// The last command that the writer has a response to.
+    /// The last command for which the writer has received a response.
     written: u8,
     reads: BTreeSet<Ticket>,
     snapshots: u8,
@@ -114,7 +114,7 @@ impl View {
     }
 }
 
-/// The proposal to change from `base` to `goal`. The operator is careless, and ignores errors.
+/// The membership that starts a change from `base` to `goal`, even if that change is invalid.
 fn change(base: Membership, goal: ProcessSet) -> Membership {
     base.change_to(goal).unwrap_or_else(|_| {
         let mut invalid = base;
@@ -451,14 +451,14 @@ pub(super) fn running(state: &ModelState) -> ProcessSet {
     state.live().map(|(id, _)| id).collect()
 }
 
-/// Whether the running servers form a quorum in each one's latest membership. False if none runs.
+/// Whether some server runs, and the running servers are a quorum in all their latest memberships.
 pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     let up = running(state);
     let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);
     !up.is_empty() && state.live().all(is_served)
 }
 
-/// The quorums of §6. The properties do not ask the rules for them, because a mutant changes those.
+/// Whether `servers` are a quorum as in §6. This avoids `Rules`, which a mutant may override.
 pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
     let is_majority = |voters| Configuration { voters }.is_quorum(servers);
     is_majority(membership.voters)

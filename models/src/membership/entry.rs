@@ -1,4 +1,4 @@
-//! The declaration of Raft's membership changes: how it is built, checked and presented.
+//! Declares how the model of Raft's membership changes is built, checked and presented.
 
 use itertools::Itertools;
 use quorate_checker::entry::MutantSummary;

@@ -44,7 +44,7 @@ pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
     }
 }
 
-/// The properties after any faults on an unreliable network. Any one server may stay down.
+/// The liveness goals on an unreliable network, once faults end. Any one server may stay down.
 pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<MutatedRaft>) {
     let servers = (0..).map(ProcessId).take(parameters.servers());
     (
@@ -89,7 +89,7 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
         .collect()
 }
 
-/// The leader that is a member and that all running members follow, with its latest membership.
+/// The leader and its latest membership, if it is a member and all running members follow it.
 fn followed_leader<'a>(
     operator: &Operator,
     state: &'a ModelState,

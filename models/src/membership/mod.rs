@@ -1,4 +1,4 @@
-//! Raft while it changes its members: an operator, a client, properties, instances and mutants.
+//! Models Raft while an operator changes its members and a client uses it.
 //!
 //! Log entries name servers, so this model has no symmetry reduction.
 
@@ -63,7 +63,7 @@ fn protocol(
     }
 }
 
-/// The model with its properties, for valid parameters. Without a bug it runs the published rules.
+/// Builds the model from valid parameters. If `bug` is `None`, servers follow the published rules.
 pub fn model(parameters: &Parameters, bug: Option<Bug>) -> Claimed<Model> {
     let rules: &dyn Rules = match bug {
         Some(Bug::Rule(_, wrong)) => wrong,

@@ -25,7 +25,6 @@ pub type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 
-/// Whether `servers` are a majority of `voters`.
 fn is_majority(voters: ProcessSet, purpose: Purpose, servers: ProcessSet) -> bool {
     Published.has_quorum(Membership::new(voters), purpose, servers)
 }
@@ -160,7 +159,7 @@ wrong_rule!(
     }
 );
 
-/// Replaces the membership in a snapshot. `None` leaves it out.
+/// Replaces the membership in `snapshot`, or removes it if `membership` is `None`.
 fn set_membership(snapshot: &mut Arc<Snapshot<Machine>>, membership: Option<Membership>) {
     let chunks = &mut Arc::make_mut(snapshot).chunks;
     chunks.retain(|chunk| !matches!(chunk, Chunk::Machine(OrMembership::Membership(_))));

@@ -163,7 +163,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// One server adds a second, in two terms.
+    /// A cluster of one server adds a second server, within two terms.
     fn default() -> Self {
         let servers = |count| Servers((0..count).map(ProcessId).collect());
         Self {
@@ -193,7 +193,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// The number of servers: the highest that the voters or a goal name.
+    /// The number of servers, which is the highest server number in `voters` or `goals`.
     pub fn servers(&self) -> usize {
         let named = self.goals.0.iter().chain([&self.voters]);
         let highest = named.flat_map(|servers| servers.0.iter()).max();

@@ -203,7 +203,7 @@ fn in_some_step(
     })
 }
 
-/// The reachability properties, each where the bounds allow its event.
+/// The reachability properties whose events can happen within the bounds of `parameters`.
 fn reachable(parameters: &Parameters) -> Conditions {
     let (first, environment) = (parameters.first(), &parameters.environment);
     let members = move |server: &State<Machine>| server.members(first.voters);
@@ -312,7 +312,7 @@ pub(super) fn memberships(
     })
 }
 
-/// Whether a log has an entry, or a snapshot covers its index.
+/// Whether `log` has an entry of `term` at `index`, or its snapshot covers `index`.
 fn has(log: &Log<OrMembership<u8>>, index: Index, term: Term) -> bool {
     index < log.before().index || log.term(index) == Some(term)
 }
@@ -322,9 +322,9 @@ fn servers_where(state: &ModelState, holds: impl Fn(&Server) -> bool) -> Process
     servers.map(|(id, _)| id).collect()
 }
 
-/// Leader Completeness, one election ahead. In a new term, a server can get the vote of every
-/// server whose log is not more up to date. So this fails even where the bound on terms prevents
-/// that election.
+/// Checks Leader Completeness for every server that could win the next election. In a new term, a
+/// server can get the vote of every server whose log is not more up to date. The check can
+/// therefore fail even if the bound on terms prevents that election.
 fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     state.live().all(|(_, server)| {
@@ -340,8 +340,8 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Elections cannot deadlock, whichever servers fail next. If the survivors are a quorum in the
-/// latest membership of each, one of them may campaign and has a log that can win.
+/// Elections cannot deadlock, whichever servers fail next. If the survivors are a quorum in every
+/// survivor's latest membership, then some survivor may campaign and has a log that can win.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state

@@ -38,7 +38,7 @@ pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     Some(state)
 }
 
-/// Takes the first step whose action matches, and returns the resulting state.
+/// Takes the first action that satisfies `is_wanted`, and returns the resulting state.
 fn step(
     model: &Model,
     state: &ModelState,

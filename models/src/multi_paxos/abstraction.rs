@@ -1,7 +1,7 @@
 //! Maps the steps of Multi-Paxos in one slot to the actions of single-decree [`PAXOS`].
 //!
-//! A record takes effect when it is durable. A message that reveals a promise or a vote earlier
-//! takes effect when it is sent, and the server's disk then differs from the abstract state.
+//! A record takes effect when it is durable. If a message reveals a promise or a vote earlier,
+//! sending the message has that effect, and the server's disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};

@@ -1,4 +1,4 @@
-//! The application on Multi-Paxos: the clients of the Raft model, and the chosen values.
+//! Runs the Raft model's clients on Multi-Paxos, and records the chosen values.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};

@@ -1,4 +1,4 @@
-//! The declaration of Multi-Paxos: how it is built, checked and presented.
+//! Declares how the Multi-Paxos model is built, checked and presented.
 
 use quorate::multi_paxos::{Message, Published};
 use quorate::replicated_log::Register;
@@ -25,7 +25,7 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// The keep-alive of a message that may be long.
+/// The keep-alive to send before `message`, or `None` if `message` cannot be long.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }

@@ -1,4 +1,4 @@
-//! Multi-Paxos in an environment: application, properties, instances and mutants.
+//! Defines the Multi-Paxos model: its application, properties, instances and mutants.
 
 use std::num::NonZeroU16;
 

@@ -27,7 +27,7 @@ type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 type Effects = Vec<Effect<Protocol>>;
 
-/// The bug that replaces one of the published rules.
+/// Builds a bug that replaces one of the published rules.
 macro_rules! rule {
     (fn $rule:ident $($rest:tt)*) => {{
         struct Wrong;
@@ -65,7 +65,7 @@ fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effe
     })
 }
 
-/// A promise's votes begin at the first slot, although the candidate has asked for later ones.
+/// A promise reports votes from the first slot on, although the candidate requested later slots.
 fn reports_from_the_start(_: &State<Register>, now: &State<Register>, mut all: Effects) -> Effects {
     for effect in &mut all {
         if let Effect::Send { message, .. } = effect

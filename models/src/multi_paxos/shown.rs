@@ -1,4 +1,4 @@
-//! How the Explorer shows a server: its role, its promise, and its log of votes.
+//! Shows a server's role, promise and log of votes in the Explorer.
 
 use quorate::multi_paxos::{self, Durable, Role, State};
 use quorate::protocol::ProcessId;

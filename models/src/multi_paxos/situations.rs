@@ -194,7 +194,7 @@ fn is_forged(entry: &Entry<u8>) -> bool {
     matches!(entry, Entry::Command { command, .. } if *command == FORGED)
 }
 
-/// Whether a step between these states exercises a feature of `features.txt`.
+/// Whether the step from `before` to `now` exercises `feature`, a name from `features.txt`.
 pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Register>) -> bool {
     let installs = now.log.before() > before.commit;
     match feature {

@@ -1,4 +1,4 @@
-//! Paxos in Stateright's `ActorModel`.
+//! Runs Paxos in Stateright's `ActorModel`.
 //!
 //! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 
@@ -73,7 +73,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// Collects from the actors the view that [`crate::system::System`] would keep in its state.
+/// Builds a `View` from the actors' states. [`crate::system::System`] would store the same view.
 pub fn view(state: &ActorsState) -> View {
     let mut view = View::default();
     for (process, actor) in (0..).map(ProcessId).zip(&state.actor_states) {

@@ -40,7 +40,7 @@ impl Deref for Clients {
 pub struct View {
     /// The chosen values, with the processes that reported them.
     pub chosen: BTreeSet<(ProcessId, Value)>,
-    /// The decree's history as a register, if that is checked. Proposers write and learners read.
+    /// The register's history, if linearizability is checked. Proposers write and learners read.
     pub history: Option<History>,
 }
 
@@ -276,8 +276,8 @@ where
     }
 }
 
-/// Whether a proposer has durably begun a higher ballot, or can never again satisfy `progress` in
-/// this ballot. A proposer never returns to an earlier phase, even after a crash.
+/// Whether `proposer` has durably begun a ballot above `ballot`, or can never again satisfy
+/// `progress` in `ballot`. A proposer never returns to an earlier phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,
@@ -293,7 +293,7 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// Like `is_past`, given the proposer's disk and, if it is still running, its volatile state.
+/// Like `is_past`, but takes the proposer's disk and, if the proposer is up, its volatile state.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

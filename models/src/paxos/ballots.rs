@@ -1,4 +1,4 @@
-//! Identifies Paxos states that differ only in their ballot numbers.
+//! Treats Paxos states as equivalent if they differ only in their ballot numbers.
 //!
 //! Processes only compare ballots and take their own next ballot. The order and the owners of
 //! ballots therefore determine a state's behaviour, with one exception. A rejected proposer takes
@@ -56,7 +56,7 @@ const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
 /// This kind marks a proposer that knows no ballot but its own.
 const BLIND: u16 = u16::MAX - 1;
 
-/// The ballots of Paxos's processes and messages.
+/// Finds and renames the ballots in Paxos processes and messages.
 pub(super) struct BallotNumbering;
 
 impl<P: AnyPaxos> Numbering<P, Clients> for BallotNumbering {

@@ -91,8 +91,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Reserves ballots for after stabilisation, and adds the progress property for partial synchrony.
-/// The model's bound covers all ballots. `unstable` bounds those before stabilisation.
+/// Reserves ballots for use after stabilisation, and adds the progress property for partial
+/// synchrony. The model bounds all ballots, and `unstable` bounds the ballots before stabilisation.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));

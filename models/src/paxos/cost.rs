@@ -1,4 +1,4 @@
-//! The cost of a decree, measured on the model.
+//! Measures the cost of a decree on the model.
 
 use quorate::paxos::{Progress, State};
 

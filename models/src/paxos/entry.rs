@@ -1,4 +1,4 @@
-//! The declaration of Paxos: how it is built, checked and presented.
+//! Declares how the Paxos model is built, checked and presented.
 
 use quorate_checker::Options;
 use quorate_checker::entry::MutantSummary;

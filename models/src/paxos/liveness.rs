@@ -61,7 +61,7 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
     properties.map(on_classes).into()
 }
 
-/// The liveness property that the timers of these parameters allow.
+/// The progress property. Its form depends on whether timers are eventually accurate.
 pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P>> {
     let environment = &parameters.environment;
     let cases = usize::from(parameters.proposers + parameters.learners);
@@ -118,7 +118,7 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
     }
 }
 
-/// The fairness assumptions of these properties.
+/// The fairness assumptions that this module's liveness properties need.
 pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     let environment = &parameters.environment;
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
@@ -162,7 +162,7 @@ fn has_proposal<P: AnyPaxos>(state: &SystemState<P, Clients>, process: ProcessId
     }
 }
 
-/// Whether a learner is up or will recover. Without one, proposers never learn the decision.
+/// Whether a learner is up or will recover. Proposers learn the decision only through a learner.
 fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let is_learner = |knows: &State<Value>| matches!(knows, State::Learner(_));
     model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))

@@ -1,4 +1,4 @@
-//! Paxos in an environment: application, properties, instances, mutants.
+//! Defines the Paxos model: its application, properties, instances and mutants.
 
 use quorate::paxos::{Paxos, Rules};
 use quorate_checker::Claimed;

@@ -13,8 +13,8 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// All variants of these messages with renamed ballots, up to the highest round in `sent`. Owners
-/// and order are preserved. Round 0 is lower than any ballot that a proposer takes.
+/// Copies the messages in `sent` with every renaming of their ballots, up to the highest round in
+/// `sent`. Owners and order are preserved. Round 0 is lower than any ballot that a proposer takes.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

@@ -132,7 +132,7 @@ fn forces_first<P: AnyPaxos>(step: &ProtocolStep<'_, P>) -> bool {
     !is_changed || !matches!(first, Some(Effect::Send { .. }))
 }
 
-/// An acceptor's latest vote that the learner knows, including a vote received in this step.
+/// The learner's latest known vote from `acceptor`, including a vote received in `step`.
 fn vote<P: AnyPaxos>(step: &ProtocolStep<'_, P>, acceptor: ProcessId) -> Option<Vote<Value>> {
     let State::Learner(Learner::Counting(votes)) = step.before else {
         return None;

@@ -19,7 +19,7 @@ use crate::system::{Envelope, Interned, NetworkKind, Process, SystemState};
 
 /// Paxos, or one of its mutants.
 pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
-    /// The acceptors, and which of them are a quorum.
+    /// The acceptors, and the sets of acceptors that form quorums.
     fn quorums(&self) -> &Quorums;
 }
 
@@ -44,7 +44,7 @@ properties! {
     /// An acceptor sends a promise or a vote only after it is durable.
     pub ANSWERS_ARE_DURABLE = "what an acceptor has answered is on its disk",
         title "An acceptor persists its state before it responds";
-    /// Promises never decrease, also across a crash.
+    /// An acceptor's promised ballot never decreases, even across a crash.
     pub PROMISES_GROW = "promises never decrease",
         title "An acceptor's promised ballot never decreases";
     /// Recovery restores the state that the process considered durable.
@@ -246,7 +246,7 @@ fn proposers<P: AnyPaxos>(
     })
 }
 
-/// The ballot that a waiting proposer has heard of, and its own.
+/// If `process` is a waiting proposer, returns the ballot that it has heard of and its own ballot.
 fn waiting<P: AnyPaxos>(process: &Process<P>) -> Option<(Option<Ballot>, Option<Ballot>)> {
     match process.state()? {
         State::Proposer(proposer) => match proposer.progress {

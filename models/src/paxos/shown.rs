@@ -1,4 +1,4 @@
-//! The Explorer's display of ballots, promises and votes, in the terms of *Paxos Made Simple*.
+//! Shows ballots, promises and votes in the Explorer, in the terms of *Paxos Made Simple*.
 
 use std::fmt::Debug;
 

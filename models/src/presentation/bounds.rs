@@ -26,13 +26,13 @@ impl<'a> Sizes<'a> {
         }
     }
 
-    /// Adds a parameter's count with its noun to both the full text and the summary.
+    /// Adds the value of `parameter`, followed by `noun`, to both the full text and the summary.
     pub fn main(self, parameter: &str, noun: &str) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.briefly(text.clone()).note(text)
     }
 
-    /// Adds a parameter's count with its noun to the full text only.
+    /// Adds the value of `parameter`, followed by `noun`, to the full text only.
     pub fn other(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, noun, |count| count)
     }
@@ -50,19 +50,19 @@ impl<'a> Sizes<'a> {
         })
     }
 
-    /// Adds a text if the parameter has this value.
+    /// Adds `text` if `parameter` equals `value`.
     pub fn when(self, parameter: &str, value: impl Into<Value>, text: &str) -> Self {
         let applies = self.parameters[parameter] == value.into();
         self.note(applies.then(|| text.to_owned()))
     }
 
-    /// Adds a text that the summary leaves out.
+    /// Adds `text` to the full text only.
     pub fn note(mut self, text: Option<String>) -> Self {
         self.full.extend(text);
         self
     }
 
-    /// Adds a text that only the summary has.
+    /// Adds `text` to the summary only.
     pub fn briefly(mut self, text: Option<String>) -> Self {
         self.brief.extend(text);
         self
@@ -115,7 +115,7 @@ fn environment_briefly(parameters: &Value) -> Vec<String> {
     parts
 }
 
-/// A number, or the length of a list, with its noun.
+/// Formats the value of `parameter`, followed by `noun`. A list counts as its length.
 pub(crate) fn count(parameters: &Value, parameter: &str, noun: &str) -> Option<String> {
     let value = &parameters[parameter];
     match value

@@ -4,14 +4,14 @@ use quorate_checker::presentation::FreePlay;
 use quorate_system::Environment;
 use serde_json::Value;
 
-/// A bound on terms and ballots that no run of the Explorer is long enough to reach.
+/// A bound on terms and ballots. It is so high that no run in the Explorer reaches it.
 pub(crate) const TERMS: u32 = 1_000_000;
 /// The models count requests in one byte.
 pub(crate) const REQUESTS: u8 = u8::MAX;
-/// The operations per client if each step checks the whole history, in up to exponential time.
+/// The limit on operations per client if each step's history check may take exponential time.
 pub(crate) const OPERATIONS: usize = 16;
 
-/// Each partition is an action, and n processes have 2<sup>n-1</sup>-1 of them.
+/// Each partition is an action, and n processes can be partitioned in 2<sup>n-1</sup>-1 ways.
 const PARTITIONED_MAX: u64 = 9;
 
 /// A model's free-play settings. See [`FreePlay`] for the texts.
@@ -30,7 +30,7 @@ impl Play {
         counts.fold(0, u64::saturating_add)
     }
 
-    /// Adds the flags that lift the bounds of the environment, and turn off the reductions.
+    /// Adds flags that lift the environment's bounds and disable the reductions.
     pub fn in_environment(self, parameters: &Value) -> FreePlay {
         let (mut play, any) = (FreePlay::default(), Environment::UNLIMITED);
         play.fixed = format!(

@@ -48,7 +48,7 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
-/// A presentation with a model's own flags, and the instances that lists show first.
+/// Builds a presentation from a model's own `flags`. Listings show `instances` first.
 pub(crate) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],

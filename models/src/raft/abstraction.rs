@@ -1,7 +1,7 @@
 //! Maps the steps of Raft to the actions of [`RAFT`].
 //!
-//! A record takes effect when it is durable. A message that reveals a vote or an entry earlier
-//! takes effect when it is sent, and the server's disk then differs from the abstract state.
+//! A record takes effect when it is durable. If a message reveals a vote or an entry earlier,
+//! sending the message has that effect, and the server's disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -43,7 +43,8 @@ enum Meaning<'a> {
     Stores(Index, &'a Entries<u8>),
     Installs(Position),
     Acknowledges(Term, Index),
-    /// In its term, the server applies the entries of one term from an index up to a position.
+    /// The server applies entries of one term. The fields are its own term, the first index and the
+    /// last position.
     Applies(Term, Index, Position),
 }
 
@@ -137,7 +138,7 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs an action whose next arguments are the position in the candidate's request.
+    /// Performs `action`. Its arguments are `first`, then the position in the candidate's request.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -234,11 +235,12 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The request says which last entry the candidate reports.
+            // The vote request carries the position of the candidate's last entry.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
-            // One commit has an output for each term of its entries. The last has the commit index.
+            // A commit has one output per term of its entries. The last output has the commit
+            // index.
             let outputs = later.iter().map_while(|event| match meaning(event)?.1 {
                 Meaning::Applies(same, _, last) if same == term => Some(last),
                 _ => None,
@@ -255,7 +257,7 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// Whether an abstract log has the entries of this log up to an index, with the same values.
+/// Whether the abstract log in `relation` has the entries and values of `log` up to `through`.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),
@@ -270,7 +272,7 @@ fn agrees(
         })
 }
 
-/// Whether a log's entries up to an index were committed in this term or earlier.
+/// Whether the entries of `log` up to `through` were committed in `term` or earlier.
 fn is_committed(state: &AbstractState<'_>, term: Term, log: &Log<u8>, through: Index) -> bool {
     through == 0
         || log.term(through).is_some_and(|of| {

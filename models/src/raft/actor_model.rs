@@ -1,4 +1,4 @@
-//! Raft in Stateright's `ActorModel`.
+//! Runs Raft in Stateright's `ActorModel`.
 //!
 //! The crate `quorate-actors` supersedes this module, which remains for backward compatibility.
 

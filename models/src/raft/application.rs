@@ -46,11 +46,11 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// For each index, the terms of the entries reported as committed there, each with the lowest
-    /// term of a reporting server. Each index should have only one entry.
+    /// Maps each index to the terms of the entries reported as committed there (there should be
+    /// only one). Each entry's term maps to the lowest term in which a server reported that entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made, except by persistent clients. Refused ones do not count,
-    /// unless requests are made in any order.
+    /// How often each proposal was made, except by persistent clients. Refused proposals count only
+    /// under `RequestOrder::Any`.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
     /// Each proposal of a persistent client, with the term of the leader that received it.
     pub asked: BTreeSet<(Proposal<u8>, Term)>,
@@ -130,14 +130,13 @@ impl View {
         }
     }
 
-    /// Whether a client has been answered.
     pub(crate) fn has_answer(&self, client: u8) -> bool {
         let client = client.into();
         let history = self.history.as_ref();
         history.is_some_and(|history| history.invoked(client) > 0 && !history.waits(client))
     }
 
-    /// Whether each of the clients that write has been answered.
+    /// Whether every writer has received a response.
     pub(crate) fn has_answers(&self, commands: u8) -> bool {
         (0..commands).all(|client| self.has_answer(client))
     }
@@ -159,7 +158,6 @@ impl View {
             })
     }
 
-    /// The origin with which a command was proposed.
     fn origin(&self, command: u8) -> Option<Origin> {
         let proposed = self.commands().find(|(_, other)| *other == command);
         proposed.map(|(origin, _)| origin)
@@ -176,7 +174,7 @@ impl View {
         led.find_map(|(term, servers)| servers.contains(server).then_some(*term))
     }
 
-    /// Whether the entry was proposed to this server in the last term that it led.
+    /// Whether `entry` was proposed to `server` in the last term that `server` led.
     fn was_asked(&self, server: ProcessId, entry: &Proposal<u8>) -> bool {
         let term = self.last_led(server);
         term.is_some_and(|term| self.asked.contains(&(entry.clone(), term)))
@@ -189,7 +187,7 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// A server's single request if requests come in any order. `None` if it has no command.
+    /// The only request that `server` gets under `RequestOrder::Any`. `None` if it has no command.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -215,8 +213,8 @@ impl Clients {
         clients.chain(forged).collect()
     }
 
-    /// The proposals for the command with this number, from 0. A new client opens a session for it,
-    /// or the client of the previous command sends it next in its own session.
+    /// The proposals for command `number`, counted from 0. Either a new client opens a session for
+    /// the command, or the previous command's client sends the command in its existing session.
     fn entries_of(&self, view: &View, number: u8) -> Vec<Proposal<u8>> {
         let (ticket, value) = (Ticket::from(number), number + 1);
         let client = client_id(ticket);

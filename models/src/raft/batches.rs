@@ -1,4 +1,4 @@
-//! Requests with several proposals or reads, as a node makes them when its clients are concurrent.
+//! Batches several proposals or reads into one request, as a node does for concurrent clients.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -25,7 +25,7 @@ pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {
     model.map_requests(move |view, requests| add(&clients, view, requests));
 }
 
-/// Adds the batches that these single requests allow.
+/// Extends `requests` with the batches that can be formed from its single requests.
 pub(crate) fn add(clients: &Clients, view: &View, requests: &mut Requests) {
     for server in (0..clients.servers).map(ProcessId) {
         let proposals = proposals(clients, view, server, requests);
@@ -51,7 +51,7 @@ fn proposals(
         _ => None,
     });
     if clients.proposals > 0 {
-        // A command is sent either in a new session or in that of the previous command.
+        // A command is sent either in a new session or in the previous command's session.
         let value = |proposal: &&Proposal<u8>| match **proposal {
             Proposal::OpenSession { ticket, .. } => ticket + 1,
             Proposal::Command { command, .. } => command.into(),

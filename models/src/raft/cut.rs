@@ -1,4 +1,4 @@
-//! Raft against the [adversary](crate::adversary) of the CAP theorem.
+//! Runs Raft against the [adversary](crate::adversary) of the CAP theorem.
 //!
 //! A minority campaigns forever, so states that differ only in term numbers are treated as
 //! equivalent, as for [elections](super::terms). The partition is permanent and drops all messages

@@ -1,4 +1,4 @@
-//! The deliveries that restart the election timer (Figure 2, "Rules for Servers").
+//! Checks which deliveries restart the election timer (Figure 2, "Rules for Servers").
 //!
 //! The models have no clock, so a restart changes no state. Accurate timers simply assume that a
 //! leader's heartbeats keep its followers from campaigning. This property checks that the code
@@ -21,8 +21,8 @@ properties! {
         title "The election timer restarts exactly when Figure 2 says so";
 }
 
-/// The property, for the instances with heartbeats. It tries every message in flight, which is too
-/// slow if obsolete ones stay in the network.
+/// The timer property, if the instance has heartbeats. The property tries every message in flight,
+/// which is too slow if obsolete messages stay in the network.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
     (parameters.heartbeats && parameters.forgets_spent)

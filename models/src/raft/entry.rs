@@ -1,4 +1,4 @@
-//! The declaration of Raft: how it is built, checked and presented.
+//! Declares how the Raft model is built, checked and presented.
 
 use quorate::raft::{Message, Register};
 use quorate_checker::entry::MutantSummary;
@@ -32,7 +32,7 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
-/// The keep-alive of a message that may be long.
+/// The keep-alive to send before `message`, or `None` if `message` cannot be long.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::AppendEntries { entries, .. } if entries.is_empty() => None,
@@ -162,7 +162,7 @@ impl Declaration for RaftEntry {
             settles,
             ..
         } = &parameters.added;
-        // Heartbeats start at stabilisation, if not before.
+        // With `--settles`, heartbeats start at stabilisation at the latest.
         let mut released = parameters.released.clone();
         released.heartbeats |= settles.settles;
         released.validate()?;

@@ -223,7 +223,7 @@ pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     ]
 }
 
-/// The state and the remaining disk of a server, if it crashes in this step.
+/// If the server crashes in this step, returns its last state and what remains on its disk.
 fn crashed<'a, P: AnyRaft>(
     before: &'a Process<P>,
     now: &'a Process<P>,
@@ -285,7 +285,7 @@ fn a_crash_takes_an_entry<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> 
     crashed(before, now).is_some_and(|(knew, has)| knew.log.last().index > has.log.last().index)
 }
 
-/// Whether a majority of the servers has an entry of this term at this index.
+/// Whether a majority of the servers has an entry of `term` at `index`.
 fn is_on_majority<P: AnyRaft>(state: &ModelState<P>, index: Index, term: Option<Term>) -> bool {
     let having = logs(state).filter(|log| log.term(index) == term);
     2 * having.count() > state.processes.len()
@@ -319,14 +319,14 @@ fn what_a_majority_has_is_overwritten<P: AnyRaft>(
         })
 }
 
-/// Whether a server installs a snapshot in this step, and `holds` accepts its old log and snapshot.
+/// Whether the server installs a snapshot, and `holds` accepts the old log and the new snapshot.
 fn installs<P: AnyRaft>(
     before: &Process<P>,
     now: &Process<P>,
     holds: impl Fn(&Log<u8>, Position) -> bool,
 ) -> bool {
     both(before, now).is_some_and(|(before, now)| {
-        // A server compacts only committed entries, so a longer snapshot was received.
+        // A server compacts only committed entries, so it received any snapshot beyond them.
         let snapshot = now.log.before();
         snapshot.index > before.commit && holds(&before.log, snapshot)
     })

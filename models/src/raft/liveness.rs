@@ -73,7 +73,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Unbounded
     properties.map(without_network).map(on_classes).into()
 }
 
-/// The fairness assumptions of these properties.
+/// The fairness assumptions that this module's liveness properties need.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Unbounded<P>>> {
     Model::<P>::fairness_of_classes(&parameters.environment, parameters.needs_recovery())
 }

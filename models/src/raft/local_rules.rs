@@ -1,7 +1,7 @@
-//! Rules that a server must keep at all times.
+//! Checks the rules that each server must obey at all times.
 //!
-//! A server that breaks one violates a property of Figure 3 only after more terms and faults. These
-//! properties show the bug at once, and so in much smaller instances.
+//! A server that breaks such a rule violates a property of Figure 3 only after more terms and
+//! faults. Checking the rules exposes the bug immediately, and therefore in much smaller instances.
 
 use itertools::Itertools;
 use quorate::protocol::Effect;
@@ -33,7 +33,7 @@ properties! {
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let limits = parameters.replicates.then(|| super::limits(parameters));
     let mut properties = Vec::from_iter(limits.map(queues::within));
-    // This property tries every message in flight, which is too slow if obsolete ones stay.
+    // This property tries every message in flight, which is too slow with obsolete messages.
     if (parameters.transfers > 0 || parameters.pre_vote) && parameters.forgets_spent {
         let condition = scoped::deliveries(All, votes_for_up_to_date_logs);
         properties.push(Property::holds(ELECTION_RESTRICTION, condition));

@@ -1,4 +1,4 @@
-//! Raft in an environment: application, properties, instances, mutants.
+//! Defines the Raft model: its application, properties, instances and mutants.
 
 use std::num::NonZeroU16;
 

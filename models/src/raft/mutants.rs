@@ -20,10 +20,10 @@ use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
+/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
 pub type MutatedRaft = Mutated<Raft<Register, &'static dyn Rules>>;
 
-/// The correct protocol with its mutants' type, so that generic code is compiled only once.
+/// The correct protocol. It has the same type as its mutants, so generic code is compiled once.
 pub fn unmutated(parameters: &Parameters) -> MutatedRaft {
     Mutated::of(protocol(parameters, &Published as &dyn Rules))
 }
@@ -115,7 +115,7 @@ wrong_rule!(
     }
 );
 wrong_rule!(
-    /// Two servers intersect every election quorum in a cluster of three or four, but not of five.
+    /// Any two servers intersect every election quorum only if the cluster has at most four.
     CommitsWithTwo,
     fn is_quorum(
         &self,
@@ -531,7 +531,6 @@ fn repeats_first_reply(
     effects
 }
 
-/// Removes the messages that match `is_unsent` from the effects.
 fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Effects {
     effects.retain(|effect| !matches!(effect, Effect::Send { message, .. } if is_unsent(message)));
     effects

@@ -11,7 +11,7 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// Copies each message with every term from 0, which no server is in, to the highest in `sent`.
+/// Copies each message once per term from 0 to the highest in `sent`. No sender is in term 0.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {
@@ -41,7 +41,7 @@ pub enum Kind {
 /// A function that maps a term of the given kind to its new value.
 pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
-/// Processes whose states, records and messages have terms in them.
+/// Reads and renames the terms in a protocol's states, records and messages.
 pub trait HaveTerms<P: Protocol> {
     /// A process's current term on disk and, if it is running, in memory.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
@@ -53,7 +53,7 @@ pub trait HaveTerms<P: Protocol> {
     fn renamed_message(message: &P::Message, rename: Rename<'_>) -> P::Message;
 }
 
-/// Servers of Raft.
+/// Implements `HaveTerms` for Raft servers.
 #[derive(Clone, Copy, Debug)]
 pub struct Servers;
 

@@ -142,7 +142,7 @@ pub(crate) struct Added {
 }
 
 impl Default for Parameters {
-    /// 3 servers, 2 terms, a command.
+    /// The default has 3 servers, 2 terms and one command.
     fn default() -> Self {
         Self {
             framework: Framework::System,

@@ -17,8 +17,8 @@ pub(crate) trait RaftOf<M: StateMachine>:
 }
 impl<M: StateMachine, P: Protocol<State = State<M>, Durable = Durable<M>>> RaftOf<M> for P {}
 
-/// For each index, the terms of the entries that were reported as committed there, each with the
-/// lowest term of a server that reported it.
+/// Maps each index to the terms of the entries that were reported as committed there. Each entry's
+/// term maps to the lowest term in which a server reported that entry.
 pub(crate) type Committed = BTreeMap<Index, BTreeMap<Term, Term>>;
 
 /// Records an output that reports an election or committed entries.
@@ -49,7 +49,6 @@ pub(crate) fn record<M: StateMachine>(
     }
 }
 
-/// A log's entries with their indexes and terms.
 pub(crate) fn entries<C>(log: &Log<C>) -> impl Iterator<Item = (Index, Term, &Entry<C>)> {
     (log.before().index + 1..)
         .zip(log.entries())
@@ -124,7 +123,8 @@ pub(crate) fn log_terms_grow<M: StateMachine, P: RaftOf<M>>(process: &Process<P>
     std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
-/// Whether two logs differ in term at every uncompacted index from their first difference on.
+/// Whether the logs never again have the same term at an index after their first differing entry.
+/// Compacted entries are ignored.
 fn match_up<C: Eq>(one: &Log<C>, other: &Log<C>) -> bool {
     let compacted = one.before().index.max(other.before().index);
     let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);

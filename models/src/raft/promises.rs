@@ -98,7 +98,7 @@ fn leader<M: StateMachine>(state: &State<M>) -> Option<&Leader<M>> {
     }
 }
 
-/// The received message, if it comes from this server and has the receiver's term.
+/// The received message, if it comes from `server` and has the receiver's term.
 fn current_from<'a, M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'a, P>,
     server: ProcessId,
@@ -107,8 +107,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
     (from == server && message.term() == step.after.term).then_some(message)
 }
 
-/// Whether the servers that `has` accepts are a majority of the voters, and during joint consensus
-/// of the next voters too. The membership may change within the step.
+/// Whether the servers that satisfy `has` are a majority of the voters. During joint consensus,
+/// they must also be a majority of the next voters. The membership may change within the step.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,
@@ -122,7 +122,7 @@ fn is_quorum<M: StateMachine, P: Server<M>>(
     })
 }
 
-/// Whether a log has these entries after `previous`, ignoring compacted entries.
+/// Whether `log` has the entries in `sent` after `previous`, ignoring compacted entries.
 fn has<C: Eq>(log: &Log<C>, previous: Position, sent: &Entries<C>) -> bool {
     let is_at = |index, term| index < log.begin().index || log.term(index) == Some(term);
     is_at(previous.index, previous.term)

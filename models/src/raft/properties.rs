@@ -31,7 +31,7 @@ properties! {
         title "Election Safety: at most one leader per term";
     /// A leader never overwrites or deletes entries of its log (§5.3).
     pub LEADER_APPEND_ONLY = "Leader Append-Only: a leader only appends to its log";
-    /// Logs with a common position are equal up to it (§5.3).
+    /// If two logs have an entry with the same index and term, they are equal up to it (§5.3).
     pub LOG_MATCHING = "Log Matching: logs that share a position agree up to it",
         title "Log Matching: same index and term imply the same prefix";
     /// Terms never decrease along a log, so a log that ends in a later term is more up to date.
@@ -45,14 +45,14 @@ properties! {
     /// Servers that have applied the same number of entries have the same state.
     pub REPLICAS_AGREE = "who has applied as much has the same state",
         title "Servers at the same applied index have the same state";
-    /// Terms never decrease, also across a crash.
+    /// A server's term never decreases, even across a crash.
     pub TERMS_GROW = "terms never decrease",
         title "A server's term never decreases";
     /// A commit index never decreases while its server is up.
     pub COMMITS_GROW = "a commit index never decreases while its server is up",
         title "A running server's commit index never decreases";
-    /// A server sends a message of a term only once its disk has the term. Likewise it grants a
-    /// vote, or acknowledges entries, only once its disk has them.
+    /// A server sends a message only after the message's term is on its disk. Likewise, it stores a
+    /// vote before granting it, and stores entries before acknowledging them.
     pub ANSWERS_ARE_DURABLE = "what a server has answered is on its disk",
         title "A server persists its state before it responds";
     /// Recovery restores the state that the process considered durable.

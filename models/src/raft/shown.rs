@@ -1,4 +1,4 @@
-//! How the Explorer shows a server: its role, its vote, and its log with the indices of Figure 2.
+//! Shows a server's role, vote and log in the Explorer, with the indices of Figure 2.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Role, State, StateMachine};

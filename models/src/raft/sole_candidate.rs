@@ -71,7 +71,7 @@ fn role<P: AnyRaft>(state: &ModelState<P>) -> Option<&Role<quorate::raft::Regist
     Some(&state.processes[CANDIDATE.index()].state()?.role)
 }
 
-/// Whether the server is a candidate, or has a term left in which to become one.
+/// Whether `CANDIDATE` is campaigning, or has a term left in which to campaign.
 fn may_win<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let term = state.processes[CANDIDATE.index()].durable.term;
     term < model.application().terms || matches!(role(state), Some(Role::Candidate { .. }))

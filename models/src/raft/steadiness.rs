@@ -20,7 +20,7 @@ properties! {
         title "A majority eventually has a leader (permanent partition)",
         reason "Without CheckQuorum, a leader that receives nothing keeps sending heartbeats, so \
                 Pre-Vote prevents another election.";
-    /// A server that was cut off, or receives no messages, does not depose the leader.
+    /// A server that was partitioned away or receives no messages does not depose the leader.
     pub STAYS = "a leader stays whom a majority follows, but for a cut: whoever campaigns",
         title "No candidate deposes a leader that a majority follows";
 }
@@ -67,7 +67,7 @@ fn has_connected_majority<P: AnyRaft>(state: &ModelState<P>) -> bool {
     !state.cut.is_empty() && 2 * beyond.max(here) > state.processes.len()
 }
 
-/// The leader and its followers that are connected with it in both directions.
+/// The set of `leader` and those followers that have a two-way connection to it.
 fn followers<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: ProcessId) -> ProcessSet {
     let term = state.processes[leader.index()]
         .state()

@@ -1,4 +1,4 @@
-//! Identifies election states that differ only in their term numbers.
+//! Treats election states as equivalent if they differ only in their term numbers.
 //!
 //! Servers only compare and increment terms, so shifting all terms equally preserves behaviour. A
 //! message whose term is below every server's is permanently stale, so its exact term is
@@ -39,7 +39,7 @@ pub fn raised<P: AnyRaft>(
     model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
 }
 
-/// Like `canonical`, but caps the gaps between terms. 0 keeps only the order, which is unsound.
+/// Like `canonical`, but caps gaps at `gap_max`. A cap of 0 keeps only the order, which is unsound.
 pub fn canonical_with_gaps<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -53,7 +53,7 @@ pub fn canonical_with_gaps<P: AnyRaft>(
 /// The reserved kind that marks a participating server's term. The marker itself is not renamed.
 const OF_SERVER: u16 = u16::MAX;
 
-/// The terms of Raft's servers and messages.
+/// Finds and renames the terms in Raft servers and messages.
 pub(super) struct TermNumbering;
 
 impl<P: AnyRaft> Numbering<P, Clients> for TermNumbering {
@@ -130,7 +130,6 @@ impl Terms {
         }));
     }
 
-    /// Notes the terms in a message.
     pub fn note_message<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
         &mut self,
         system: &System<P, A>,
@@ -182,7 +181,7 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
 /// A mapping from terms to canonical terms.
 #[derive(Debug, Hash)]
 pub(super) struct Names {
-    /// The terms of entries that all servers have left, in order.
+    /// The entry terms that are below every server's current term, in ascending order.
     past: Vec<Term>,
     /// The canonical values of all other terms, except those of stale messages.
     names: BTreeMap<Term, Term>,

@@ -1,4 +1,4 @@
-//! The rules by which pre-candidates break ties, as properties of steps.
+//! Checks that each step follows the rules by which pre-candidates break ties.
 
 use std::cmp::Reverse;
 

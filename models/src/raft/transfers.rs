@@ -13,7 +13,7 @@ properties! {
     /// A leader does not reject proposals forever because of a transfer.
     pub ENDS = "a transfer ends: with another leader, or the leader takes proposals again",
         title "Every leadership transfer eventually ends (accurate timers)";
-    /// Without crashes and partitions, a transfer succeeds, also if a message is lost.
+    /// Without crashes and partitions, a transfer succeeds even if a message is lost.
     pub SUCCEEDS =
         "a leader hands over though messages are lost, and nobody waits for an election timeout",
         title "Leadership transfer succeeds despite message loss";

@@ -56,8 +56,8 @@ pub(crate) fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator
     Evaluator::new(specification, fixed)
 }
 
-/// All sets of `size` members. They do not come from the code's own `is_quorum`, so a wrong quorum
-/// in the code violates a guard.
+/// All subsets of `members` with `size` elements, as bit masks. They are computed without the
+/// protocol's `is_quorum`, so a wrong quorum in the protocol violates a guard.
 pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
     let sets = members.iter().combinations(size);
     sets.map(|set| set.into_iter().map(|member| 1 << member).sum())

@@ -1,4 +1,4 @@
-//! The flag `--any-restarts`, for protocols whose recovery increments nothing.
+//! Defines the flag `--any-restarts` for protocols that increment no counter when they recover.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;

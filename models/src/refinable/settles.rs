@@ -1,4 +1,4 @@
-//! The flag `--settles`, which checks liveness from every tuple.
+//! Defines `--settles`, which checks liveness starting at each tuple (a state without messages).
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -9,7 +9,7 @@ use super::Refinement;
 use crate::framework::Framework;
 use crate::system::{Application, Environment, Settling, System, settle};
 
-/// The first choice of `--liveness`.
+/// The flag that `--liveness` tries first.
 pub(crate) const SETTLES: &str = "--settles true";
 
 /// The choice of partial synchrony on an unreliable network.
@@ -25,7 +25,7 @@ pub(crate) struct Settles {
 }
 
 impl Settles {
-    /// `needs` lists the model's own requirements, each as an "is unmet" flag and a description.
+    /// `needs` lists the model's own requirements. Each `bool` is true if its requirement is unmet.
     pub(crate) fn validate(
         &self,
         (framework, environment): (Framework, &Environment),
@@ -60,7 +60,7 @@ impl Settles {
     }
 }
 
-/// The first choices of `--liveness` for a model that has `--symmetry`.
+/// The flags that `--liveness` tries first if the model has `--symmetry`.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

@@ -1,4 +1,4 @@
-//! The declaration of write-once registers: how it is built, checked and presented.
+//! Declares how the model of write-once registers is built, checked and presented.
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;

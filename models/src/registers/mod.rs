@@ -45,7 +45,7 @@ pub struct Clients {
     pub operations: Vec<(ProcessId, Operation)>,
     /// A second node at which a writer retries while it has no response.
     pub asked_again: Option<ProcessId>,
-    /// No proposer begins a higher round than this.
+    /// The highest round that a proposer may begin.
     pub rounds: u64,
     /// Whether nodes announce and request decisions. Otherwise they learn only from votes.
     pub decisions: bool,
@@ -56,7 +56,7 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// Whether any client asks this node.
+    /// Whether any client sends its request to `node`.
     fn is_asked(&self, node: ProcessId) -> bool {
         let mut asked = self.operations.iter();
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
@@ -68,7 +68,7 @@ impl Clients {
         !self.decisions || has_written(node, KEY)
     }
 
-    /// Whether a node may begin another round of a decree: rounds are bounded.
+    /// Whether the bound on rounds lets `node` begin another round of `decree`.
     fn permits_campaign(&self, node: ProcessId, decree: &Decree<Value>) -> bool {
         next_round(node, decree).is_none_or(|round| round <= self.rounds)
     }

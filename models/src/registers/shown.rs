@@ -1,4 +1,4 @@
-//! The Explorer's display of a node: each register's Paxos roles, or its chosen value.
+//! Shows each register of a node in the Explorer: either its Paxos roles or its chosen value.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::registers::{Register, Role, State};

@@ -74,8 +74,8 @@ pub fn has_written<P: AnyRegisters>(node: Knowledge<'_, P>, key: Key) -> bool {
     matches!(node.durable.0.get(&key), Some(Kept::Chosen(_)))
 }
 
-/// Whether a node's acceptor has promised a matching ballot. A node that has stored the chosen
-/// value makes no further promises or votes.
+/// Whether `node` has promised a ballot that satisfies `is_wanted`. Also true once `node` has
+/// stored the chosen value, because it then makes no further promises or votes.
 fn has_promised<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

@@ -30,7 +30,7 @@ use super::state_based::entry::StateBased;
 use super::t_connected::entry::TConnected;
 use super::write_once::entry::WriteOnce;
 
-/// A row: a replicated object.
+/// A row of the atlas, which describes one replicated object.
 pub struct Row {
     /// The object's name in JSON.
     pub name: &'static str,
@@ -95,7 +95,7 @@ const fn row(index: usize) -> Row {
     }
 }
 
-/// Tabulates the objects of one model whose instances were checked, in an asynchronous network.
+/// Tabulates the asynchronous-network verdicts for the objects of `model` that `checked` covers.
 pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
     atlas_table::of_model(model, checked, &|instance| {
         let way = WAYS.iter().find(|way| way.name() == model);
@@ -103,7 +103,7 @@ pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
     })
 }
 
-/// The results of checks of replicated objects, a line each.
+/// Tabulates the reports in `checked`, with one line for each replicated object.
 pub fn table<'a>(
     heading: String,
     checked: impl IntoIterator<Item = (&'static Row, &'a CheckReport)>,
@@ -197,7 +197,7 @@ impl AddedCommand for AtlasCommand {
     }
 }
 
-/// Reports of all objects, with the objects' names.
+/// Pairs each report with its row in `ROWS`.
 fn named(reports: &[CheckReport]) -> impl Iterator<Item = (&'static Row, &CheckReport)> {
     ROWS.iter().zip(reports)
 }

@@ -30,7 +30,7 @@ pub enum Technique {
 }
 
 impl Technique {
-    /// The name of its model on the command line.
+    /// The command-line name of this technique's model.
     fn model(self) -> &'static str {
         match self {
             Primary => primary_backup::entry::PrimaryBackup::NAME,
@@ -163,7 +163,7 @@ pub const OBJECTS: [(&str, &str, Technique, &str); 22] = [
     ),
 ];
 
-/// The title of the object with this name. Any other name, such as a mutant's, is its own title.
+/// The title of the object called `name`. Other names, such as a mutant's, are returned unchanged.
 pub fn title(name: &str) -> &str {
     let object = OBJECTS.into_iter().find(|object| object.0 == name);
     object.map_or(name, |object| object.1)
@@ -173,7 +173,7 @@ pub fn title(name: &str) -> &str {
 pub struct Surroundings {
     /// The value of `environment` in JSON.
     pub name: &'static str,
-    /// The heading of its table.
+    /// The heading of this environment's table.
     pub heading: &'static str,
     /// The flags that select the environment.
     pub flags: &'static str,
@@ -232,7 +232,7 @@ pub struct Checked<'a> {
     pub report: &'a CheckReport,
 }
 
-/// Tabulates the objects of one model whose instances were checked, in an asynchronous network.
+/// Tabulates the asynchronous-network verdicts for the objects of `model` that `reports` covers.
 /// `delays` counts the message delays of an instance.
 pub fn of_model(
     model: &str,
@@ -309,14 +309,14 @@ pub fn steps(property: &PropertyReport) -> usize {
     run.map_or(0, |run| run.steps.len())
 }
 
-/// The report on a guarantee. `None` if it does not apply, or another checked one implies it.
+/// The report on `promise`. `None` if `promise` does not apply, or a checked guarantee implies it.
 pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
     let mut properties = report.properties.iter();
     properties.find(|property| property.name == promise.name())
 }
 
-/// Whether the search has shown that a guarantee holds. A stronger consistency model does not
-/// count: the weaker one may not be defined for these objects.
+/// Whether the search has shown that `promise` holds. A stronger consistency model does not count,
+/// because `promise` may not be defined for these objects.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
@@ -445,7 +445,7 @@ struct Line<'a> {
     states: usize,
     /// The guarantees that hold.
     keeps: Vec<&'static str>,
-    /// The other guarantees, each with its shortest counterexample's length, or 0 if undecided.
+    /// Maps each guarantee outside `keeps` to its shortest counterexample's length (0: undecided).
     breaks: BTreeMap<&'static str, usize>,
     /// The guarantees without a verdict.
     not_defined: Vec<&'static str>,

@@ -1,4 +1,4 @@
-//! The CAP theorem as a table: the guarantee that each replicated object loses in a partition.
+//! Illustrates the CAP theorem by tabulating the guarantee that each object loses in a partition.
 
 use clap::{ArgMatches, Command};
 use quorate_checker::cli::{AddedCommand, Format, print, tables};
@@ -72,13 +72,13 @@ pub struct Attacks {
 }
 
 impl Attacks {
-    /// The number of attacks that violated this guarantee, and the length of the shortest run.
+    /// The number of attacks that violated `what`, and the length of the shortest such run.
     fn given_up(&self, what: GivenUp) -> Option<(usize, usize)> {
         let shortest = self.run(what)?;
         Some((self.runs(what).count(), shortest.steps.len()))
     }
 
-    /// The shortest run that violates this guarantee.
+    /// The shortest run that violates the guarantee `what`.
     fn run(&self, what: GivenUp) -> Option<&RunReport> {
         let runs = self.runs(what);
         runs.min_by_key(|run| run.steps.len())
@@ -108,7 +108,7 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// Whether the object kept both guarantees, or the search was inconclusive.
+    /// Whether some attack violated neither availability nor linearizability, or was inconclusive.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.given_up.is_none())

@@ -110,7 +110,7 @@ fn condition<O: Object, P: Replicated<O>>(
     }
 }
 
-/// Whether a running process has this request pending, or its response awaits a disk write.
+/// Whether request `ticket` is pending at `process`, or the response awaits a disk write.
 fn knows<O: Object, P: Replicated<O>>(process: &Process<P>, ticket: Ticket) -> bool {
     let is_response = |release: &Release<P>| match release {
         Release::Emit(output) => output.ticket == ticket,
@@ -121,7 +121,7 @@ fn knows<O: Object, P: Replicated<O>>(process: &Process<P>, ticket: Ticket) -> b
     state.is_some_and(|state| P::is_pending(state, ticket)) || held_back.any(is_response)
 }
 
-/// Whether all copies of processes that are up are equal.
+/// Whether all running processes have equal copies.
 fn are_equal<O: Object, P: Replicated<O>>(
     model: &Model<P, O>,
     state: &SystemState<P, Clients<O>>,

@@ -39,7 +39,7 @@ pub struct Clients<O = Registers> {
 /// The observations of the clients of a run.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 pub struct View<O: Object = Registers> {
-    /// The workload, by number.
+    /// The index of this run's workload in `Clients::workloads`.
     pub workload: usize,
     /// The operations. A client's session is its number in the workload.
     pub history: History<O::Asked, O::Told>,
@@ -47,7 +47,7 @@ pub struct View<O: Object = Registers> {
     pub waiting: BTreeMap<(ProcessId, Ticket), Session>,
     /// The ticket of the last request to each process.
     pub tickets: BTreeMap<ProcessId, Ticket>,
-    /// The models that the history satisfies, computed when first needed.
+    /// The consistency models that the history satisfies, computed when first needed.
     satisfied: Satisfied,
 }
 
@@ -143,7 +143,6 @@ impl<O: Object> Debug for View<O> {
 }
 
 impl<O: Object> Clients<O> {
-    /// The clients, with their sessions.
     fn clients(&self, view: &View<O>) -> impl Iterator<Item = (Session, &Client)> {
         (0..).zip(&self.workloads[view.workload].0)
     }
@@ -162,15 +161,15 @@ impl<O: Object> Clients<O> {
         })
     }
 
-    /// The clients of a process, by session.
+    /// The sessions of the clients that use `process`.
     fn clients_of(&self, view: &View<O>, process: ProcessId) -> Vec<Session> {
         let clients = self.clients(view);
         let its = clients.filter(|(_, client)| client.process == process);
         its.map(|(session, _)| session).collect()
     }
 
-    /// The client's lowest ticket above all tickets that its process has seen. Tickets are assigned
-    /// round-robin to a process's clients, so each ticket identifies its client.
+    /// The lowest ticket of `session` that exceeds every ticket that `process` has seen. Tickets
+    /// are assigned round-robin to a process's clients, so each ticket identifies its client.
     fn next_ticket(&self, view: &View<O>, process: ProcessId, session: Session) -> Ticket {
         let clients = self.clients_of(view, process);
         let last = view.tickets.get(&process).copied().unwrap_or(0);

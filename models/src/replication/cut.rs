@@ -1,4 +1,4 @@
-//! Replicated objects against the [adversary](crate::adversary) of the CAP theorem.
+//! Runs replicated objects against the [adversary](crate::adversary) of the CAP theorem.
 
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};

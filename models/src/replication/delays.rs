@@ -1,4 +1,4 @@
-//! The message delays of a write, and of a read, when nothing fails.
+//! Counts the message delays of a write and of a read when nothing fails.
 //!
 //! Under sequential consistency, a write and a read together take at least one delay (R. Lipton, J.
 //! Sandberg: *PRAM: A Scalable Shared Memory*, Princeton CS-TR-180-88, 1988). Otherwise, two

@@ -66,7 +66,7 @@ impl<R: Replication> AnyReplication for ReplicationEntry<R> {
         let written = |name| instance(R::NAME, name, R::Parameters::instances());
         let parameters = match written(name) {
             Ok(instance) => instance.parameters,
-            // A generated instance is the default one with other flags.
+            // A generated instance is the default instance with different flags.
             Err(unknown) => {
                 let mut listed = Entry::instances(self).into_iter();
                 let generated = listed.find(|it| it.instance == name).ok_or(unknown)?;

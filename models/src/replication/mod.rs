@@ -64,7 +64,7 @@ pub trait Replicated<O: Object>:
     + Sync
     + 'static
 {
-    /// A running process's objects, omitting unchanged ones. `None` if the process holds no copy.
+    /// The objects that have changed at a running process. `None` if the process holds no copy.
     fn copy(&self, process: ProcessId, state: &Self::State) -> Option<BTreeMap<Key, O::Value>>;
 
     /// Whether a running process has received this request and has not yet responded.

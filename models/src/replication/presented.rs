@@ -30,13 +30,13 @@ pub(super) fn new(
     shown
 }
 
-/// The presentation of a protocol that declares none.
+/// The default presentation, for a protocol that does not declare its own.
 pub(super) fn plain() -> Presentation {
     static PLAIN: Titles = Titles::of(TITLES);
     new(&PLAIN, &[], "")
 }
 
-/// Only the protocol on Paxos has `--nodes`. Its registers take one write, and it has rounds.
+/// Only the write-once registers, which run on Paxos and have rounds, have the flag `--nodes`.
 fn is_write_once(parameters: &Value) -> bool {
     parameters["nodes"].is_number()
 }

@@ -141,7 +141,7 @@ impl Scenario {
         self.environment.validate(processes)
     }
 
-    /// Checks that the bound on terms is nonzero exactly if the protocol campaigns.
+    /// Checks that `terms` is nonzero if and only if the protocol `campaigns`.
     ///
     /// # Errors
     ///

@@ -7,7 +7,7 @@ use super::node::Caller;
 
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(super) enum Action {
-    /// The first message on the connection from one node to another arrives.
+    /// Delivers the oldest message on the connection from the first node to the second.
     Deliver(ProcessId, ProcessId),
     Heartbeat(ProcessId),
     Campaign(ProcessId),
@@ -23,7 +23,7 @@ pub(super) enum Action {
     Relocate,
 }
 
-/// The kind of an action, and a sentence. `message` and `change` depend on the state.
+/// The kind and description of `action`. The caller derives `message` and `change` from the state.
 pub(super) fn describe(action: Action, message: &str, change: &str) -> (ActionKind, String) {
     let at = |kind, node: ProcessId, verb: &str| (kind, format!("node {} {verb}", node.0));
     match action {

@@ -1,4 +1,4 @@
-//! The declaration of the roster model: how it is built, checked and presented.
+//! Declares how the roster model is built, checked and presented.
 
 use quorate::raft::{self, Published};
 use quorate::roster::{Rules, Standard};

@@ -11,7 +11,7 @@ use super::properties::{
 };
 use crate::mutant::wrong_rule;
 
-/// The name of the rule that a mutant overrides, and its rules.
+/// The name of the rule that a mutant overrides, and the mutant's implementation of the rules.
 #[derive(Clone, Copy)]
 pub(super) enum Bug {
     Rule(&'static str, &'static dyn Rules),

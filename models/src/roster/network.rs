@@ -1,4 +1,4 @@
-//! Listeners and connections: the transport of a server, without its I/O.
+//! Models a server's transport (its listeners and connections) without I/O.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::Message;
@@ -22,7 +22,7 @@ impl World {
         self.processes().find(|(_, it)| it.listens_at == *address)
     }
 
-    /// A node can bind the address that the cluster last assigned to it, unless that is unusable.
+    /// A node can bind only the address that the cluster last assigned to it, which must be usable.
     pub(super) fn can_bind(&self, node: ProcessId, address: &Address) -> bool {
         self.roster.address(node) == Some(address)
             && !is_wrong(address)
@@ -31,7 +31,7 @@ impl World {
 }
 
 impl Cluster {
-    /// Sends messages. Those without a connection are lost.
+    /// Sends the messages in `sent`. A message is lost if there is no connection to its receiver.
     pub(super) fn send(&self, world: &mut World, from: ProcessId, sent: Sent) {
         for (to, message) in sent.0 {
             self.change_messages(world, (from, to), |messages| messages.push(message));
@@ -94,7 +94,7 @@ impl Cluster {
         world.connections = connections;
     }
 
-    /// A moved node moves its listener if it can, and a removed node stops.
+    /// Rebinds the listener of `node` if it has moved and can bind. Stops `node` if it was removed.
     fn follow_roster(&self, world: &mut World, node: ProcessId) -> Option<()> {
         let roster = world.process(node)?.peering.roster();
         if roster.is_removed(node) {

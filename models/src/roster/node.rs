@@ -1,4 +1,4 @@
-//! One node: the loop of a server's `MemberService`, without its I/O.
+//! Models one node, which runs the loop of a server's `MemberService` without I/O.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub(super) enum Caller {
     Joiner(ProcessId),
 }
 
-/// The machine that belongs to an id.
+/// The state of the machine that hosts one node id.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "hosts are interned")]
 pub(super) enum Host {
@@ -63,7 +63,7 @@ pub(super) struct Process {
     pub(super) listens_at: Address,
 }
 
-/// The messages of a step.
+/// The messages that a step sends, each with its receiver.
 #[derive(Default)]
 pub(super) struct Sent(pub(super) Vec<(ProcessId, Message<Machine>)>);
 

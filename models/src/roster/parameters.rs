@@ -141,7 +141,7 @@ fn id(text: &str) -> Result<ProcessId, String> {
     id.ok_or_else(|| format!("{text:?} is not a node: use an id from 0 to {}", IDS - 1))
 }
 
-/// Reads a change. `number` makes its address unique.
+/// Parses a change. `number` makes the change's address unique.
 fn change(text: &str, number: u16) -> Result<Change, String> {
     let (rest, place) = match text.rsplit_once(':') {
         Some((rest, "new")) => (rest, Some(Place::New.address(number))),

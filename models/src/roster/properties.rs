@@ -128,7 +128,7 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The committed membership, and the latest one of each node that may still take effect.
+/// The committed membership, plus each node's latest membership if that may still take effect.
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
@@ -213,8 +213,8 @@ fn has_leader(model: &Cluster, world: &World) -> bool {
     !has_majority(model, world) || leaders.any(|(_, it)| it.raft.commit == it.raft.log.last().index)
 }
 
-/// Every request has a response, including one that cancels a change. A change that remains waits
-/// for a learner that is not up.
+/// Whether every request has a response, including any request to cancel a change. A change may
+/// remain unfinished only while it waits for a learner that is down.
 fn changes_have_ended(model: &Cluster, world: &World) -> bool {
     let mut operators = model.scenario.operators.iter().zip(&world.responses);
     let membership = world.roster.membership;

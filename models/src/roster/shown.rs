@@ -1,4 +1,4 @@
-//! States and actions in words, for the Explorer and for counterexamples.
+//! Describes states and actions in words, for the Explorer and for counterexamples.
 
 use std::fmt::{self, Debug};
 

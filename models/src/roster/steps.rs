@@ -22,7 +22,7 @@ impl Model for Cluster {
     type State = World;
     type Action = Action;
 
-    /// Node 0 is elected and acknowledges a write, and the earlier changes are made.
+    /// Elects node 0, has it acknowledge a write, and makes the changes in `--before`.
     fn init_states(&self) -> Vec<World> {
         let mut world = World {
             hosts: [intern(&self.hosts, Host::Empty); _],
@@ -129,7 +129,7 @@ impl Cluster {
         }
     }
 
-    /// A wiped founder with other founders never passes its introduction, and so never starts.
+    /// If there are several founders, a wiped founder fails its introduction and so never starts.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)

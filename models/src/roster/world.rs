@@ -42,17 +42,17 @@ pub(super) struct Cluster {
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
-    /// The open connections, by the dialling and the listening node.
+    /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
     /// The latest committed roster, with the addresses of a relocation that is pending.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
-    /// The number of each operator's changes that have a response.
+    /// For each operator, the number of its changes that have received a response.
     pub(super) responses: Vec<usize>,
     pub(super) has_accepted: bool,
     /// Whether an operator was told of a new address before a majority had stored it.
     pub(super) has_reported_early: bool,
-    /// The number of changes of the prepared start that were accepted.
+    /// The number of changes in `--before` that were accepted.
     pub(super) prepared: usize,
     pub(super) client: Client,
     /// For each node, the writes that were acknowledged before it joined.
@@ -78,7 +78,7 @@ pub(super) struct Client {
     pub(super) acknowledged: Written,
     /// The term of the latest acknowledgement.
     pub(super) term: Term,
-    /// Whether a leader has acknowledged a write although it lacked an earlier one.
+    /// Whether a leader has acknowledged a write while lacking an earlier acknowledged write.
     pub(super) has_forked: bool,
 }
 
@@ -117,7 +117,7 @@ impl World {
             .filter(|(node, _)| self.faults.wiped != Some(*node))
     }
 
-    /// The nodes whose stored rosters have this address for a member.
+    /// The nodes whose stored rosters list `member` at `address`.
     pub(super) fn nodes_that_know(&self, member: ProcessId, address: &Address) -> ProcessSet {
         let knows = |node: &ProcessId| match self.host(*node) {
             Host::Running(it) => it.peering.committed().address(member) == Some(address),

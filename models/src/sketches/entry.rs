@@ -1,4 +1,4 @@
-//! The declaration of the sketches: how it is built, checked and presented.
+//! Declares how the sketches are built, checked and presented.
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;

@@ -47,7 +47,7 @@ pub trait Sketch: Sized {
     /// The process's display name.
     fn name(&self, process: ProcessId) -> String;
 
-    /// A process's initial state. `start` counts its starts from 1, and is 0 before the first.
+    /// A process's initial state. `start` is the number of times that it has started (0 if never).
     fn initial(&self, me: ProcessId, start: u8) -> Self::State;
 
     /// Handles a message.
@@ -105,7 +105,7 @@ impl<T: Debug> Debug for Up<T> {
 /// Identifies a call among all calls of its process. The response echoes this id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct CallId {
-    /// The number of the caller's start, from 1.
+    /// How many times the caller had started when it made the call, counted from 1.
     pub start: u8,
     /// The number of the call since that start, from 1.
     pub number: u8,

@@ -120,7 +120,7 @@ pub enum Message {
 pub enum Request {
     /// Prepare a ballot of this round.
     Prepare(u64),
-    /// Propose this value, if it is the proposer's own or was returned. The sketch allows either.
+    /// Proposes the value if it is the proposer's own or came in a promise. The sketch allows both.
     Propose(Value),
 }
 
@@ -188,7 +188,6 @@ impl Paxos {
     }
 }
 
-/// A proposer's own value.
 fn own(proposer: ProcessId) -> Value {
     proposer.0 + 1
 }
@@ -473,7 +472,7 @@ fn one_value_a_ballot(_: &Model, state: &ModelState) -> bool {
         .all_unique()
 }
 
-/// No acceptor promises a ballot after a higher one.
+/// No acceptor promises a ballot after it has promised a higher ballot.
 fn promises_grow(_: &Model, state: &ModelState, _: &Action<Processes>, next: &ModelState) -> bool {
     let promises = |state: &ModelState| {
         let sent = state.network.in_flight();

@@ -49,11 +49,11 @@ pub struct Entry {
 /// The role of a node.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Role {
-    /// Has not campaigned yet.
+    /// The node has not campaigned yet.
     Follower,
-    /// Has campaigned.
+    /// The node has campaigned.
     Candidate,
-    /// Has won an election, and leads permanently.
+    /// The node has won an election, and leads permanently.
     Leader,
 }
 
@@ -138,7 +138,7 @@ impl Raft {
         self.ask_for_votes(me, state, 0, 1, effects);
     }
 
-    /// Calls `vote` of the peers from this index on.
+    /// Calls `vote` on each peer in turn, starting at the given index.
     fn ask_for_votes(
         &self,
         me: ProcessId,
@@ -173,7 +173,7 @@ impl Raft {
         self.send_append_entries(me, state, 0, effects);
     }
 
-    /// Calls `append_entries` of the peers from this index on.
+    /// Calls `append_entries` on each peer in turn, starting at the given index.
     fn send_append_entries(
         &self,
         me: ProcessId,
@@ -422,7 +422,7 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
     state.view.leaders.iter().map(|(term, _)| term).all_unique()
 }
 
-/// No response in flight depends on volatile state: a granted vote, a replaced log.
+/// No response in flight reports a granted vote or a replaced log, both of which are volatile.
 fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
     !matches!(
         envelope.message,

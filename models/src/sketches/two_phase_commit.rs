@@ -48,7 +48,7 @@ pub enum Coordinator {
     Idle,
     /// A method of a participant has not returned yet.
     Calling {
-        /// The number of the application's call of `commit`, from 1.
+        /// Which of the application's `commit` calls this belongs to, counted from 1.
         number: u8,
         /// The method.
         method: Method,
@@ -99,14 +99,14 @@ impl Debug for State {
 pub enum Message {
     /// A call to a participant, made during the application's call of `commit`.
     Call {
-        /// The number of the application's call of `commit`, from 1.
+        /// Which of the application's `commit` calls this belongs to, counted from 1.
         number: u8,
         /// The method.
         method: Method,
     },
     /// The return of a call, with its result.
     Return {
-        /// The number of the application's call of `commit`, from 1.
+        /// Which of the application's `commit` calls this belongs to, counted from 1.
         number: u8,
         /// The method.
         method: Method,
@@ -355,7 +355,7 @@ properties! {
         title "A participant that has voted Yes can still commit";
 }
 
-/// The participant of a case.
+/// The participant that case number `case` checks.
 fn participant(case: usize) -> ProcessId {
     ProcessId(case as u16 + 1)
 }
@@ -426,7 +426,7 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     claimed(parameters, sketch, application, properties)
 }
 
-/// No participant that has committed works for the transaction again.
+/// A participant that has committed never works on the transaction again.
 fn committed_never_prepared(_: &Model, state: &ModelState) -> bool {
     let told = told(&state.view);
     state.live().all(|(id, knows)| match knows.knows {

@@ -1,4 +1,4 @@
-//! The declaration of three-phase commit: how it is built, checked and presented.
+//! Declares how the three-phase commit model is built, checked and presented.
 
 use quorate::three_phase_commit::{Published, Rules, ThreePhaseCommit};
 use quorate::two_phase_commit::{self, TwoPhaseCommit};

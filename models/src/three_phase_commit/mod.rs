@@ -1,4 +1,4 @@
-//! Three-phase commit in an environment: properties, instances, mutants.
+//! Defines the three-phase commit model: its properties, instances and mutants.
 
 use quorate::three_phase_commit::{Rules, ThreePhaseCommit};
 use quorate_checker::Claimed;

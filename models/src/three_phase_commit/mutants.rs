@@ -11,7 +11,7 @@ use super::{properties, protocol};
 use crate::atomic_commit;
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 
-/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
+/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
 pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>;
 
 /// A mutant of three-phase commit.
@@ -72,7 +72,7 @@ wrong_rule!(
     }
 );
 wrong_rule!(
-    /// The three phases without the termination protocol, as in many a textbook.
+    /// Runs the three phases without the termination protocol, as many textbooks do.
     pub TimeoutsAlone,
     fn coordinator_failed(&self, standing: Standing) -> Option<Decision> {
         Some(match standing {

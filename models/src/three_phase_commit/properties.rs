@@ -36,7 +36,7 @@ properties! {
         title "Agreement despite a network partition",
         reason "Each side of a partition takes the other for crashed, and terminates the \
                 transaction alone.";
-    /// Agreement, which false suspicions from inaccurate timeouts violate.
+    /// Agreement. It is violated when inaccurate timeouts cause false suspicions.
     pub AGREEMENT_ERRING = "agreement, though timers err",
         title "Agreement despite inaccurate timeouts",
         reason "A process that is wrongly suspected keeps running, so two coordinators can decide \
@@ -277,7 +277,7 @@ fn is_atomic(parameters: &Parameters) -> Option<bool> {
     }
 }
 
-/// The process takes part, has not failed since, and is undecided.
+/// Whether `process` has joined `transaction`, has not failed since joining, and is undecided.
 fn is_operational<P: AnyThreePhaseCommit>(
     state: &ModelState<P>,
     process: ProcessId,

@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its transactions, and the responses that it has collected.
+//! Shows a process's transactions and the responses that it has collected in the Explorer.
 
 use itertools::Itertools;
 use quorate::atomic_commit::name;

@@ -96,7 +96,7 @@ fn transaction(element: Element) -> TransactionId {
     TransactionId { epoch, number }
 }
 
-/// The coordinator has forgotten a transaction, which aborts it unless it was committed.
+/// Aborts a transaction that the coordinator has forgotten, unless it was committed.
 fn presume_abort(state: &mut AbstractState<'_>, transaction: TransactionId) {
     if !state.has("coordinator_committed", &[element(transaction)]) {
         state.perform("decide_abort", &[element(transaction)]);

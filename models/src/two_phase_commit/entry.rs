@@ -1,4 +1,4 @@
-//! The declaration of two-phase commit: how it is built, checked and presented.
+//! Declares how the two-phase commit model is built, checked and presented.
 
 use quorate::two_phase_commit::{Published, Rules, TwoPhaseCommit};
 use quorate_checker::Options;

@@ -191,8 +191,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// The goal after any faults on an unreliable network. The coordinator must recover, but half of
-/// the participants may stay down.
+/// The liveness goal on an unreliable network, once faults end. The coordinator must recover, but
+/// half of the participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -243,7 +243,7 @@ fn is_lossy(parameters: &Parameters) -> bool {
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// The transaction and two participants of a case. The case is vacuous if they are the same.
+/// The transaction and two participants that `case` checks. Equal participants make it vacuous.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,

@@ -1,4 +1,4 @@
-//! Two-phase commit in an environment: application, properties, instances, mutants.
+//! Defines the two-phase commit model: its application, properties, instances and mutants.
 
 use quorate::two_phase_commit::{Rules, TwoPhaseCommit};
 use quorate_checker::Claimed;

@@ -11,10 +11,10 @@ use super::{liveness, properties, protocol};
 use crate::atomic_commit;
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 
-/// The type of all mutants. Rules are a trait object, and the wrapper injects all other bugs.
+/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
 pub type MutatedTwoPhaseCommit = Mutated<TwoPhaseCommit<&'static dyn Rules>>;
 
-/// The correct protocol with its mutants' type, so that generic code is compiled only once.
+/// The correct protocol. It has the same type as its mutants, so generic code is compiled once.
 pub fn unmutated(parameters: &Parameters) -> MutatedTwoPhaseCommit {
     Mutated::of(protocol(parameters, &Published as &dyn Rules))
 }

@@ -1,4 +1,4 @@
-//! The transaction that a client begins after stabilisation, at all running participants.
+//! After stabilisation, a client runs one new transaction that involves all running participants.
 
 use quorate::atomic_commit::{Decision, Output, Request};
 use quorate::protocol::ProcessId;
@@ -28,8 +28,8 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// The client waits until no other transaction can commit, so that it cannot mistake that outcome
-/// for its own.
+/// The client waits until no other transaction can commit. Otherwise it could mistake another
+/// transaction's outcome for the outcome of its own transaction.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

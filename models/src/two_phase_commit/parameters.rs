@@ -52,7 +52,7 @@ pub(crate) struct Added {
 }
 
 impl Default for Parameters {
-    /// 3 participants, one transaction, the default environment.
+    /// The default has 3 participants and one transaction, in the default environment.
     fn default() -> Self {
         Self {
             framework: Framework::System,

@@ -36,7 +36,7 @@ pub(super) fn add<P: AnyTwoPhaseCommit>(checked: &mut Claimed<Model<P>>) {
     promise(checked, FORCES, forces_first);
 }
 
-/// The transactions of a coordinator; none at a participant.
+/// The coordinator's open transactions. The result is empty if `state` is a participant's.
 fn open(state: &State) -> impl Iterator<Item = (TransactionId, &Progress)> {
     let transactions = match state {
         State::Coordinator(coordinator) => Some(&coordinator.transactions),

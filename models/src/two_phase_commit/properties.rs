@@ -126,7 +126,7 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
     properties.into_iter().map(without_network).collect()
 }
 
-/// A participant that has reported commit neither promises nor works for the transaction again.
+/// A participant that has reported a commit never prepares or works on that transaction again.
 fn committed_never_prepared<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     state.live().all(|(id, knows)| match knows {
         State::Coordinator(_) => true,

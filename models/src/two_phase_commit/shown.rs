@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: each transaction's phase and votes, or participant state.
+//! Shows each transaction in the Explorer: its phase and votes, or its state at a participant.
 
 use quorate::atomic_commit::name;
 use quorate::two_phase_commit::{Coordinator, Participant, Progress, State, Status, TransactionId};

@@ -1,11 +1,11 @@
-//! Stateright's `ActorModel` and Stateright's Explorer on the command line.
+//! Tests the commands that use Stateright's `ActorModel` and Stateright's Explorer.
 
 use quorate_test_support::{Running, command_of, http, words};
 use serde_json::Value;
 
 use super::{PROGRAM, assert_refused, code, models};
 
-/// The bodies of the Explorer's answers for these paths.
+/// Starts the Explorer with `arguments`, and returns the response body for each of `paths`.
 fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
     let mut command = command_of(PROGRAM, words(arguments));
     command

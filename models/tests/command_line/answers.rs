@@ -1,4 +1,4 @@
-//! Reports that say what was checked, why a verdict is as it is, and what to do next.
+//! Tests that reports say what was checked, explain each verdict, and suggest what to do next.
 
 use quorate_checker::entry::{Subject, no_flags};
 use quorate_models::catalogue::MODELS;

@@ -1,4 +1,4 @@
-//! `coverage`, `--deep`, and instances that are named by their features.
+//! Tests `coverage`, `--deep`, and instances that are named by their features.
 
 use std::collections::BTreeSet;
 

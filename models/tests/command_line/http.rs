@@ -1,11 +1,11 @@
-//! The Explorer as an origin server of RFC 9110 and RFC 9112.
+//! Tests that the Explorer behaves as an origin server according to RFC 9110 and RFC 9112.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
 
 use super::serving::Explorer;
 
-/// Sends the bytes, with `|` for CRLF, and closes the sending side.
+/// Sends `request` with each `|` replaced by CRLF, closes the sending side, and reads the response.
 fn exchange(explorer: &Explorer, request: &str) -> String {
     let mut connection = TcpStream::connect(&explorer.host).unwrap();
     connection
@@ -22,7 +22,7 @@ fn field<'a>(response: &'a str, name: &str) -> Option<&'a str> {
     head.find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
 }
 
-/// Also checks the fields that every response needs.
+/// Asserts that the response has `status` and the header fields that every response needs.
 #[track_caller]
 fn assert_status(explorer: &Explorer, request: &str, status: u16) -> String {
     let response = exchange(explorer, request);

@@ -579,7 +579,7 @@ fn history(events: &str, arguments: &[&str]) -> Output {
     )
 }
 
-/// Two processes write and read; the last read returns this value.
+/// A history in which process 0 writes 1, and process 1 then reads the value `read`.
 fn events(read: &str) -> String {
     let event = |process, kind, f, value| {
         format!("{{:process {process}, :type {kind}, :f {f}, :value {value}}}\n")

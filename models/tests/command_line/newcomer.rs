@@ -1,4 +1,4 @@
-//! Commands that a new user tries: the smallest sizes, conflicting flags, and long searches.
+//! Tests what a new user tries: the smallest sizes, conflicting flags, and long searches.
 
 use quorate_test_support::{Running, command_of, words};
 

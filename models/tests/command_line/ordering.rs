@@ -1,4 +1,4 @@
-//! The order of parameters and instances in `--help`, in `list` and in the Explorer's API.
+//! Tests the order of parameters and instances in `--help`, in `list` and in the Explorer's API.
 
 use quorate_models::catalogue::MODELS;
 

@@ -1,4 +1,4 @@
-//! Free play and the random steps of Play, through the Explorer's API.
+//! Tests free play and random runs through the Explorer's API.
 
 use serde_json::Value;
 

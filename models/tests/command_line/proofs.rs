@@ -1,4 +1,4 @@
-//! The commands `prove` and `refinement`. Only `.ci/run` runs the tests that need z3.
+//! Tests the commands `prove` and `refinement`. Only `.ci/run` runs the tests that need z3.
 
 use std::path::Path;
 use std::process::Command;

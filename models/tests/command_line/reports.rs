@@ -1,4 +1,4 @@
-//! The reports for people, and the flags that select what is checked.
+//! Tests the human-readable reports, and the flags that select what is checked.
 
 use std::process::Command;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::{PROGRAM, assert_refused, code, json_lines, models};
 
-/// The standard output on a terminal of this width.
+/// The standard output of `command` on a terminal that is `columns` wide.
 fn printed_in(columns: usize, command: &str) -> String {
     let mut program = Command::new(PROGRAM);
     program.args(words(command));

@@ -1,4 +1,4 @@
-//! The kinds of search, and the order in which a run reports.
+//! Tests the kinds of search, and the order in which results are reported.
 
 use quorate_models::catalogue::MODELS;
 use quorate_test_support::{Running, command_of};

@@ -1,4 +1,4 @@
-//! The Explorer's server, started by the command line: its guards, its limits and its links.
+//! Tests the guards, limits and links of the server that the `explore` command starts.
 
 use std::net::TcpStream;
 
@@ -20,7 +20,7 @@ impl Explorer {
         Self::start_after(":", arguments)
     }
 
-    /// Runs a shell command first, in the same process.
+    /// Runs `command` in a shell, and then replaces that shell with the Explorer.
     fn start_after(command: &str, arguments: &str) -> Self {
         let script = format!("{command}; exec \"$0\" explore {arguments} --address 127.0.0.1:0");
         let mut process = Running::watch_stdout(command_of("sh", ["-c", &script, PROGRAM]));

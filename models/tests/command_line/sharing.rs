@@ -1,4 +1,4 @@
-//! The commands `report` and `export`. The browser tests open a report's pages.
+//! Tests the commands `report` and `export`. Separate browser tests open a report's pages.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Runs that end early: on Ctrl-C, and at a limit of the operating system.
+//! Tests checks that end early because of Ctrl-C or an operating system limit.
 #![cfg(unix)]
 
 use std::path::Path;

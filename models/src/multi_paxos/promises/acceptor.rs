@@ -59,7 +59,7 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// Only slots marked as chosen count as chosen, because acknowledgements must survive a restart.
+/// A slot counts as chosen only if `log` marks it, because acknowledgements must survive a restart.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -100,7 +100,7 @@ pub(super) fn acknowledges_truthfully(step: &Step<'_>) -> bool {
     })
 }
 
-/// Applies the step's records in order. A forced record makes the earlier ones durable too.
+/// Applies the step's records in order. A forced record makes all earlier records durable too.
 pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> bool {
     let mut written = match step.input {
         Input::Start(disk) => disk.clone(),

@@ -20,7 +20,7 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The last slot of the run of votes that follow the commit index and share one ballot.
+/// The last slot up to which all votes after the commit index have the same ballot.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
@@ -36,7 +36,7 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
     })
 }
 
-/// The most that a candidate may conclude about a server, after this step.
+/// The most that the candidate may conclude about the promise of `server` after `step`.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));
     let known = old.received.max(step.before.commit);

@@ -9,7 +9,7 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// A server's last slot known to be durable in this ballot, and its latest read round.
+/// The last slot known to be durable at `server` in this ballot, and the server's last read round.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -79,7 +79,7 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// Whether the last slots of in-flight messages ascend, between the acknowledged and the next slot.
+/// Whether `matched`, the last slot of each message in flight, and `next` strictly increase.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),

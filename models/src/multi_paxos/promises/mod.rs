@@ -119,7 +119,7 @@ fn candidate(state: &State<Register>) -> Option<&Candidate<Register>> {
     }
 }
 
-/// The state before the step, if the step stays in its ballot.
+/// The state before `step`, or `None` if `step` changes the promised ballot.
 fn in_ballot<'a>(step: &Step<'a>) -> Option<&'a State<Register>> {
     Some(step.before).filter(|it| it.promised == step.after.promised)
 }
@@ -132,7 +132,7 @@ fn old_log<'a>(step: &Step<'a>) -> &'a Log<u8> {
     }
 }
 
-/// The received message and its sender, if it has the receiver's promised ballot.
+/// The sender and the received message, if the message has the receiver's promised ballot.
 fn current<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Message<Register>)> {
     (step.received()).filter(|(_, it)| it.ballot() == step.after.promised)
 }
@@ -161,12 +161,11 @@ fn indexed(after: Slot, entries: &Entries<u8>) -> impl Iterator<Item = Vote<'_>>
         .map(|(slot, (ballot, entry))| (slot, ballot, entry))
 }
 
-/// Whether a log has this value in a slot, or the snapshot covers the slot.
+/// Whether `log` has `entry` in `slot`, or the snapshot covers `slot`.
 fn has_value(log: &Log<u8>, (slot, _, entry): Vote<'_>) -> bool {
     slot <= log.before() || log.votes().any(|own| (own.0, own.2) == (slot, entry))
 }
 
-/// Whether all votes in the slots `after + 1..=through` have this ballot.
 fn has_run(log: &Log<u8>, after: Slot, through: Slot, ballot: Ballot) -> bool {
     (after..through).all(|before| log.ballot(before + 1) == Some(ballot))
 }
@@ -176,7 +175,7 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// The slot after which the server's own votes must back a span. Its snapshot backs the rest.
+/// The server's snapshot backs `span` up to the returned slot. Its votes must back the later slots.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

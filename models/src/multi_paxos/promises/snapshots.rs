@@ -10,7 +10,7 @@ use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
 type Chunks = Vec<Chunk<Register>>;
 
-/// The received chunk with its sender, and the chunks of the same snapshot up to it.
+/// The sender, the received part of a snapshot, and all chunks of that snapshot received so far.
 fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
     let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
     else {

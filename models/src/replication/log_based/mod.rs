@@ -1,4 +1,4 @@
-//! Registers on a replicated log.
+//! Models registers that are stored in a replicated log.
 
 use std::collections::BTreeMap;
 
@@ -126,7 +126,7 @@ impl Replicated<object::Registers> for AnyLogBased {
         canonical_on_each_side::<Self, A, Replicas>(system, state)
     }
 
-    /// There is a leader, and all processes have committed its first entry.
+    /// Whether there is a leader whose first entry all processes have committed.
     fn are_ready(states: &[&State<Key, Value>]) -> bool {
         let leads = |state: &&&State<Key, Value>| matches!(state.server.role, Role::Leader(_));
         states.iter().find(leads).is_some_and(|leader| {

@@ -1,4 +1,4 @@
-//! Objects whose operations reach all copies in causal order.
+//! Models operation-based CRDTs, whose operations reach all copies in causal order.
 
 use std::collections::BTreeMap;
 
@@ -89,8 +89,8 @@ where
     }
 }
 
-/// Whether the process already knows, in memory or on disk, that `other` has its updates up to
-/// `number`.
+/// Whether `process` already knows, in memory or on disk, that `other` has received the updates of
+/// `me` up to `number`.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

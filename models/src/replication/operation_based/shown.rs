@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its vector clock, objects and buffered updates.
+//! Shows a process's vector clock, objects and buffered updates in the Explorer.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::replication::VectorClock;

@@ -1,4 +1,4 @@
-//! Registers at a primary and its backups.
+//! Models registers that a primary replicates to its backups.
 
 use std::collections::BTreeMap;
 
@@ -119,7 +119,7 @@ fn is_pending(process: Knowledge<'_, AnyPrimaryBackup>, ticket: Ticket) -> bool 
     }
 }
 
-/// Whether the primary knows that a backup has all writes up to a number.
+/// Whether `primary` knows that `backup` has all writes up to `number`.
 fn knows(primary: Knowledge<'_, AnyPrimaryBackup>, backup: ProcessId, number: u64) -> bool {
     match primary.state {
         Some(State::Primary(primary)) => {

@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its copies, last write number, and the backups' progress.
+//! Shows a process's copies, its last write number and the backups' progress in the Explorer.
 
 use quorate::protocol::Protocol;
 use quorate::replication::Operation;

@@ -1,4 +1,4 @@
-//! Registers at quorums of replicas.
+//! Models registers that are read and written through quorums of replicas.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ mod shown;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// Registers at quorums of replicas.
+    /// Registers that are read and written through quorums of replicas.
     #[derive(Clone, Copy, Debug)]
     pub struct QuorumRegisters;
 }
@@ -124,7 +124,7 @@ fn awaits(
         })
 }
 
-/// Whether a replica's disk has a version with this tag, or a later one.
+/// Whether the disk of `replica` has a version of `key` whose tag is at least `tag`.
 fn holds(replica: Knowledge<'_, AnyQuorumRegisters>, key: Key, tag: Tag) -> bool {
     let held = replica.durable.0.get(&key);
     held.is_some_and(|held| held.tag >= tag)

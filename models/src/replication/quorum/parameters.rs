@@ -61,7 +61,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 replicas and majorities, linearizable.
+    /// The default is linearizable, with 3 replicas and majority quorums.
     fn default() -> Self {
         Self {
             replicas: 3,

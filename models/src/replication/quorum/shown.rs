@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its versions, and the operations that it coordinates.
+//! Shows a process's versions and the operations that it coordinates in the Explorer.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessSet, Protocol};

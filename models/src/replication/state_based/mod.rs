@@ -94,7 +94,7 @@ where
 /// The knowledge that a process can never lose.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
-    /// The processes that may lack a copy. After a crash, this includes every process.
+    /// The processes that may lack a copy. `None` means every process, as after a crash.
     behind: Option<&'a Behind<Key>>,
 }
 
@@ -117,7 +117,7 @@ impl<'a, T: DataType> Known<'a, T> {
             .is_none_or(|behind| behind.contains(other, &key))
     }
 
-    /// Whether the process has a later version, or already knows that `other` has merged this one.
+    /// Whether the process's copy is newer than `version`, or `other` is known to have `version`.
     fn is_told(&self, other: ProcessId, key: Key, version: u64) -> bool {
         let current = self.copies.get(&key).map_or(0, |copy| copy.version);
         current > version || current == version && !self.is_behind(other, key)

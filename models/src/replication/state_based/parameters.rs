@@ -41,7 +41,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// Sets at two processes.
+    /// By default, two processes replicate sets.
     fn default() -> Self {
         Self {
             processes: const { NonZeroU16::new(2).expect("it is 2") },

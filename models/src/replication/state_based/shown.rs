@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its versioned copies, and the replicas that may lack them.
+//! Shows a process's versioned copies in the Explorer, and the replicas that may lack them.
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;

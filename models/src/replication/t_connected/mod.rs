@@ -1,4 +1,5 @@
-//! Registers whose writes a central process orders. If it is silent, processes respond locally.
+//! Models registers in which a central process orders the writes. While the central process is
+//! silent, the other processes respond locally.
 
 use std::collections::BTreeMap;
 
@@ -103,7 +104,7 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether the centre has an acknowledgement of this version of a register, or has a later version.
+/// Whether `process` has acknowledged the given version to `centre`, or `centre` has a later one.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

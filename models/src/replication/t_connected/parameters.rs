@@ -26,7 +26,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// A centre and two processes.
+    /// The default has a central process and two other processes.
     fn default() -> Self {
         Self {
             processes: const { NonZeroU16::new(3).expect("it is 3") },

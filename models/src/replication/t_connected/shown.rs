@@ -1,4 +1,4 @@
-//! The Explorer's display of a process: its copies, pending requests, and possibly stale replicas.
+//! Shows a process's copies, pending requests and possibly stale replicas in the Explorer.
 
 use quorate::protocol::Protocol;
 use quorate::replication::t_connected::State;
