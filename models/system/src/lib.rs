@@ -37,7 +37,7 @@
 //! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
 //! that disables actions, so the search never generates a state beyond a bound. For an action
 //! that leaves the state unchanged, `Model::next_state` returns `None`. [`explore`] and the command
-//! line still show it to promises and step properties, so a run may end with it.
+//! line still pass such an action to promises and step properties, so it may end a run.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the
@@ -46,7 +46,7 @@
 //!
 //! # Modules
 //!
-//! * [`settle`] checks liveness on an unreliable network, from every state of the processes.
+//! * [`settle`] checks liveness on an unreliable network that may stabilise in any state.
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.

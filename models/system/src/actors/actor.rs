@@ -1,4 +1,4 @@
-//! Any protocol as a `stateright::actor::Actor`.
+//! Wraps any protocol as a `stateright::actor::Actor`.
 //!
 //! These actors need only a plain `ActorModel`, in which a step handles one event, saves and sends
 //! atomically. Use them in models without crashes, because a crash erases an actor's outputs and
@@ -16,11 +16,11 @@ use derive_where::derive_where;
 use quorate::protocol::{DiskState, Effect, EffectList, Input, ProcessId, Protocol};
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
-/// Whether a timer that is set may fire: a bound of the model.
+/// Decides whether a running timer may fire. Use it to bound the model.
 pub type Permits<P> =
     Arc<dyn Fn(ProcessId, &<P as Protocol>::State, &<P as Protocol>::Timer) -> bool + Send + Sync>;
 
-/// A process of a protocol, as an actor. An `ActorModel` has one for each id, in order.
+/// A process of a protocol, as an actor. An `ActorModel` has one actor per process, in id order.
 #[deprecated(since = "0.1.2", note = "use `quorate_actors::adapter::Node::all`")]
 #[derive(Clone)]
 #[derive_where(Debug; P)]
@@ -55,7 +55,7 @@ pub enum ActorTimer<P: Protocol> {
     Timer(P::Timer),
     /// A request that may be made any number of times.
     Request(P::Request),
-    /// A request that may be made once, and its number among equal ones.
+    /// A request that may be made once. The number distinguishes equal requests.
     RequestOnce(P::Request, u8),
 }
 

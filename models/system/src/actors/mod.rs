@@ -1,4 +1,4 @@
-//! Protocols in Stateright's `ActorModel`.
+//! Runs protocols in Stateright's `ActorModel`.
 
 pub mod actor;
 pub(crate) mod actor_system;

@@ -22,7 +22,7 @@ use crate::reductions::reduction::{KIND, SPENT};
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
 /// Stateright's searches and the Explorers step the `ActorModel` itself. Quorate's search uses the
-/// id engine, and compares it with the `ActorModel`.
+/// id engine, and compares that engine's steps with those of the `ActorModel`.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );

@@ -301,7 +301,7 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
     model.commutes(state, &claimed(model.model.0).fairness, &[])
 }
 
-/// One attack on ids.
+/// One attack, in the form that the id engine searches.
 struct Siege<'a> {
     /// The first property is linearizability, and the others are availability.
     subject: &'a dyn Subject,
@@ -351,8 +351,8 @@ impl Siege<'_> {
         (given_up, is_decided(exploration.end))
     }
 
-    /// Whether the reader cannot tell a run from one in which nothing was written: its side of the
-    /// partition takes the same steps there, and gives the same answer.
+    /// Whether the reader's side of the partition can take the same steps as in `run`, and give the
+    /// same response, when nothing was written.
     fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
         let system = self.subject.system();
         let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);

@@ -36,12 +36,12 @@ pub struct CostReport {
     pub processes: String,
     /// The run, in a few words.
     pub run: &'static str,
-    /// Its cost.
+    /// The cost of the run.
     #[serde(flatten)]
     pub cost: Cost,
 }
 
-/// The costs of a model's decisions as a table.
+/// Builds a table with one row for each of `costs`.
 pub fn table(costs: &[CostReport]) -> AddedTable {
     let row = |report: &CostReport| {
         let cost = report.cost;
@@ -76,7 +76,7 @@ pub fn table(costs: &[CostReport]) -> AddedTable {
     }
 }
 
-/// The run whose cost is counted: its requests, and the part of it that counts.
+/// Specifies the requests of a measured run, and where counting begins and ends.
 #[derive_where(Clone, Copy, Debug)]
 pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Selects which of the application's enabled requests are submitted.

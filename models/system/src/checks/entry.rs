@@ -1,4 +1,4 @@
-//! Systems as models of a command line: see [`quorate_checker::entry::Family`].
+//! Wraps systems as models for the command line: see [`quorate_checker::entry::Family`].
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -58,7 +58,7 @@ where
     }
 }
 
-/// The same processes and properties as [`in_system`], in an [`ActorSystem`](crate::ActorSystem).
+/// Like [`in_system`], but runs the processes in an [`ActorSystem`](crate::ActorSystem).
 pub fn in_actor_system<P, A>(
     build: impl Fn() -> Claimed<System<P, A>> + 'static,
 ) -> Box<dyn AnyModel>
@@ -69,7 +69,7 @@ where
     Box::new(ActorChecks(Rc::new(build)))
 }
 
-/// A model in Stateright's `ActorModel`.
+/// Wraps a Stateright model, such as an `ActorModel`, for the command line.
 pub fn in_actor_model<M>(build: impl Fn() -> Claimed<M> + 'static) -> Box<dyn AnyModel>
 where
     M: Model + Send + Sync + 'static,

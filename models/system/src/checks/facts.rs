@@ -1,4 +1,4 @@
-//! The parts of a counterexample's final state that violate an invariant, found by its scope.
+//! Uses an invariant's scope to find the violating parts of a counterexample's final state.
 
 use itertools::Itertools;
 use quorate_checker::facts::{listed, parts};

@@ -1,4 +1,4 @@
-//! Searches of a system, and their connection to the command line.
+//! Searches systems, and connects those searches to the command line.
 
 mod actor_checks;
 pub mod adversary;

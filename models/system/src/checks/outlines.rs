@@ -13,7 +13,7 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
 
 /// The outlines of a model's properties. A function without a scope is evaluated once, on an
-/// initial state or a step from one. `typed` converts a state.
+/// initial state or on a first step. `typed` converts ids to a state of `model`.
 pub(super) fn outlines<M: OfSystem>(
     model: &M,
     properties: &[Property<M>],

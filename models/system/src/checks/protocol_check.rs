@@ -37,7 +37,7 @@ struct Added {
 
 /// A protocol with requests and properties to check. `docs/your-own/tutorial.md` has an example.
 ///
-/// One invariant is built in: the records that a process has written add up to
+/// One invariant is built in: replaying the records that a process has written must yield
 /// [`Protocol::durable`] of its state.
 ///
 /// # Default fairness
@@ -63,7 +63,7 @@ impl<P> ProtocolCheck<P>
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Clone + Send + Sync + 'static,
 {
-    /// The protocol in the default [`Environment`], without requests.
+    /// Creates a check of `protocol` in the default [`Environment`], without requests.
     pub fn new(protocol: P) -> Self {
         Self {
             protocol,
@@ -159,13 +159,13 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds a fairness assumption. The defaults still apply to the actions that it does not cover.
+    /// Adds a fairness assumption. The defaults still apply to actions that `fairness` omits.
     pub fn fairness(mut self, fairness: Fairness<Model<P>>) -> Self {
         self.fairness.push(fairness);
         self
     }
 
-    /// Judges liveness under partial synchrony, from every state of the processes: see [`settle`].
+    /// Checks liveness under partial synchrony, which may begin in any state: see [`settle`].
     /// The bounds on timers end at stabilisation, and every request is eventually submitted. The
     /// added fairness assumptions do not apply. The flag `--settles` turns this on and off.
     pub fn settles(mut self, settling: Settling<P>) -> Self {
@@ -173,7 +173,7 @@ where
         self
     }
 
-    /// Runs the command line with the arguments of this process: `check` (the default),
+    /// Parses the program's arguments and runs the subcommand: `check` (the default),
     /// `simulate`, `explore` or `draw`. Each field of the [`Environment`] is a flag.
     pub fn main(self) -> ExitCode {
         self.program().main()

@@ -42,7 +42,7 @@ pub(super) struct Notes {
     pub skips_pairs: bool,
 }
 
-/// Adds the verdicts of the liveness properties, which come after all others. Revises those of the
+/// Appends the verdicts of the liveness properties to `verdicts`. Also revises the verdicts of
 /// invariants that are violated only after stabilisation.
 pub(super) fn add_verdicts<'a>(
     (model, properties, fairness): Parts<'_, 'a>,

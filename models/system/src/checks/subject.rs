@@ -76,9 +76,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
     }
 }
 
-/// [`quorate_checker::explore()`] for systems, which is several times as fast. It has the same
-/// results, except that its step properties also see the actions that change no state. A system
-/// that [settles](crate::settle) is searched by subsumption, and its liveness from every tuple.
+/// A version of [`quorate_checker::explore()`] for systems that is several times as fast. Results
+/// are the same, except that step properties also see actions that change no state. If a system
+/// [settles](crate::settle), this uses subsumption, and starts a liveness search at every tuple.
 ///
 /// # Panics
 ///
@@ -114,7 +114,7 @@ pub fn explore<M: Searchable + Sync>(
     }
 }
 
-/// Searches a subject for all its properties.
+/// Checks all properties of `subject`.
 pub(crate) fn explore_ids<'a>(
     subject: &'a dyn Subject,
     options: &Options<'_>,

@@ -20,17 +20,17 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties with a violation in a merged state that the search stopped before confirming.
+    /// The properties that a merged state violates, if the search stopped before confirming that.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
 /// Decides properties by subsumption. With merging, a property with a witness stays undecided.
-/// `inspect` learns whether the search for safety was exhausted: see [`subsumption::search`].
+/// `inspect` receives whether the safety search was exhaustive: see [`subsumption::search`].
 ///
 /// # Errors
 ///
-/// If only the full search can decide them.
+/// If only the full search can decide the properties.
 pub(super) fn explore<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     mode: Mode,
@@ -124,7 +124,7 @@ pub(super) fn explore<'a>(
     Ok((exploration, notes))
 }
 
-/// The first steps of a run to a kept state.
+/// The first steps of a run that leads to the stored state `number`.
 fn beginning(model: &IdModel<'_>, subsumed: &Subsumed<'_>, number: Number) -> Option<IdRun> {
     let (initial, _, mut actions) = replay::way(model.model.0, &subsumed.kept, number)?;
     actions.truncate(Growth::STEPS_MAX);
@@ -171,8 +171,8 @@ fn refuse_open<M: Model>(
     }
 }
 
-/// Replaces each counterexample with a shortest one, if a bounded full search finds one. Returns
-/// the names of the remaining violated properties.
+/// Replaces each counterexample with a shortest one from a bounded full search. Returns the names
+/// of the violated properties for which that search found no counterexample.
 fn use_shortest<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -226,7 +226,7 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Visits every state. Skips liveness for a quotient of a settling system, where it is unsound.
+/// Visits every state. Skips liveness checks, as unsound, on a quotient of a settling system.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

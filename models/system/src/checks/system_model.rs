@@ -35,7 +35,7 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// The model that keeps spent messages, with the property that they have no effect appended. If
+    /// Makes the model keep spent messages, and appends the property that they have no effect. If
     /// `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
@@ -94,7 +94,7 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// [`run`] with a search on ids. `inspect` is called with whether the safety search was exhaustive,
+/// Calls [`run`] with the id engine. `inspect` receives whether the safety search was exhaustive,
 /// before any later search adds to the tables.
 fn run_on_ids<'a>(
     request: &Request<'_>,
@@ -233,8 +233,8 @@ impl SystemModel {
         built
     }
 
-    /// Checks that spent messages change nothing, if the subject forgets any. Returns the seconds
-    /// that it took, and the verdict. With `options`, it searches for a run that shows a violation.
+    /// Checks that spent messages have no effect, if `subject` removes any. Returns the duration in
+    /// seconds, and the verdict. If `options` is given, also searches for a counterexample.
     fn check_spent(
         &self,
         subject: &dyn Subject,
@@ -249,7 +249,7 @@ impl SystemModel {
             let violation = inquired.violation.map(|found| subject.violation(found));
             (inquired.messages, violation)
         };
-        // The whole model is built only to show a violation.
+        // The model that keeps spent messages is built only to show a violation.
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
@@ -266,7 +266,7 @@ impl SystemModel {
         Some((finding.seconds, verdict))
     }
 
-    /// Checks with one of Stateright's searches. They run no check of the reductions.
+    /// Runs one of Stateright's searches, which do not check the reductions.
     fn run_by_stateright(&self, request: &Request<'_>) -> Report {
         // Stateright's threads may outlive the check, so the model is never freed.
         let subject: &'static dyn Subject =
@@ -291,7 +291,7 @@ impl SystemModel {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
         let (mut symmetry, mut spent) = (None, None);
-        // The checks of reductions read the tables, so they come before anything adds to them.
+        // The reduction checks read the tables, so they must run before the tables grow further.
         let mut inspect = |is_exhausted| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
             symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
@@ -310,7 +310,7 @@ impl SystemModel {
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // A search counts each orbit once, unless the orbits are wrong. Walks repeat them.
+            // A search counts each orbit once, unless symmetry is unsound. Walks revisit orbits.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -394,7 +394,7 @@ impl SystemModel {
         report
     }
 
-    /// The model in which a run can violate this property.
+    /// Builds the model in which a run can violate `property`.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),

@@ -1,4 +1,4 @@
-//! The choice of modelling framework, and of the order of the application's requests.
+//! Defines the options that select the modelling framework and the order of requests.
 
 use clap::ValueEnum;
 use quorate::protocol::ProcessSet;

@@ -110,7 +110,7 @@ pub struct Environment {
 }
 
 impl Default for Environment {
-    /// A set network, no crash, no partition, an atomic disk, asynchronous timers.
+    /// Uses a set network, an atomic disk and asynchronous timers, without crashes or partitions.
     fn default() -> Self {
         Self {
             network: NetworkKind::Set,

@@ -38,10 +38,10 @@ pub fn spread(number: u64) -> usize {
     ((number ^ number >> 29).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 40) as usize
 }
 
-/// A key of a [`Cache`]. Its second word is not zero.
+/// A key of a [`Cache`]. The key's second word must not be zero.
 pub type Key = [u64; 2];
 
-/// The key of three numbers.
+/// Packs three numbers into a `Key`.
 #[inline]
 pub fn key(first: u32, second: u32, third: u32) -> Key {
     [
@@ -66,7 +66,7 @@ impl<V: Copy + Default> Cache<V> {
         (known == key).then_some(value)
     }
 
-    /// The value of a key: cached, or else computed and cached now.
+    /// Returns the cached value of `key`. On a miss, calls `compute` and caches the result.
     #[inline]
     pub fn recall(&mut self, key: Key, compute: impl FnOnce() -> V) -> V {
         self.get(key).unwrap_or_else(|| {

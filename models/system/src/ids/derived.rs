@@ -1,10 +1,10 @@
-//! The keys under which a record caches values derived from it.
+//! Defines the keys under which a record caches its derived values.
 
 use super::Id;
 use super::index::ID_BITS;
 use super::row::Row;
 
-/// The kinds of keys in the row `derived` of a record.
+/// The kinds of keys in a record's `derived` row.
 #[derive(Clone, Copy)]
 pub enum Derived {
     /// The outbox after a list of messages is sent.
@@ -25,7 +25,7 @@ pub enum Derived {
     Outputs,
     /// The list of a part's forms under all permutations.
     Forms,
-    /// The set of the numbers in a part.
+    /// The set of the ballots or terms in a part.
     Numbers,
     /// The part under a renaming of its numbers.
     Renamed,
@@ -36,7 +36,7 @@ pub enum Derived {
 }
 
 impl<const INLINE: usize> Row<1, INLINE> {
-    /// The id that is derived from this row's part and an argument.
+    /// Returns the id that is cached for `kind` and `argument`, and calls `compute` on a miss.
     #[inline]
     pub fn derive(&self, kind: Derived, argument: Id, compute: impl FnOnce() -> Id) -> Id {
         self.recall((kind as u32) << ID_BITS | argument, || [compute()])[0]

@@ -1,4 +1,4 @@
-//! One thread's flat copy of the addresses and hashes of records. A look-up there is one load.
+//! Copies the addresses and hashes of records to per-thread arrays, so a look-up takes one load.
 
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};
@@ -63,7 +63,7 @@ impl<'a> Directory<'a> {
         }
     }
 
-    /// Adds the records that are new.
+    /// Adds the records that `tables` has gained since the last call.
     pub fn update(&mut self, tables: &'a Tables) {
         self.processes
             .update(&tables.processes, |record| record.hash);

@@ -21,14 +21,14 @@ impl Index {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The id with this hash that `is_equal` accepts.
+    /// Finds an id that is stored under `hash` and satisfies `is_equal`.
     pub fn find(&self, hash: u64, is_equal: &dyn Fn(Id) -> bool) -> Option<Id> {
         let table = self.lock();
         let found = table.find(hash, |&(known, id)| known == hash && is_equal(id));
         found.map(|&(_, id)| id)
     }
 
-    /// As [`Index::find`]. If there is no such id, `store` is called with the next one. Calls of
+    /// Like [`Index::find`], but on a miss allocates a new id and passes it to `store`. Calls of
     /// `store` do not overlap, so they may push to vectors that are indexed by id.
     pub fn intern(
         &self,
@@ -64,7 +64,7 @@ impl<R> Default for Records<R> {
 }
 
 impl<R> Records<R> {
-    /// The id of a slice. `key` reads the slice of a record, and `record` makes a new record.
+    /// Interns `items`. `key` reads the slice of a record, and `record` builds a new record.
     pub fn intern<T: Eq + Hash>(
         &self,
         items: &[T],

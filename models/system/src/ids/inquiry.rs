@@ -1,4 +1,4 @@
-//! The check that spent messages change nothing. `reductions::forgetting` has the argument, and the
+//! Checks that spent messages change nothing. `reductions::forgetting` has the proof, and the
 //! four conditions that this module checks.
 
 use std::collections::BTreeSet;
@@ -35,7 +35,7 @@ pub enum Fault {
 /// The result of delivering a list of messages to a process. Numbers are indexes in the list.
 #[derive(Default)]
 pub struct Probed {
-    /// The answers that the network does not always lose, in order.
+    /// The receiver's replies in order, except those that the network always loses.
     pub answers: Vec<(usize, Id)>,
     /// The first message that changes the process, or makes it panic.
     pub fault: Option<(usize, Fault)>,
@@ -324,7 +324,7 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers messages to parts of a process that have the same volatile state.
+    /// Delivers `messages` to the parts in `group`, which all have the same volatile state.
     fn deliver_to(
         &mut self,
         at: usize,

@@ -1,4 +1,4 @@
-//! Interning and memoisation.
+//! Interns values and memoises functions.
 //!
 //! The states of a system share few distinct parts: processes, outboxes, views. Each is allocated
 //! once and never freed, so its handle is one word that is copied, compared and hashed without
@@ -133,7 +133,7 @@ impl<T: Eq + Hash, M> Interner<T, M> {
 }
 
 impl<T, M> Interner<T, M> {
-    /// All values that are kept, in no particular order.
+    /// All interned values, in no particular order.
     pub fn all(&self) -> Vec<Interned<T, M>> {
         self.0.pairs().into_iter().map(|(kept, ())| *kept).collect()
     }
@@ -252,7 +252,7 @@ impl<K, V> Table<K, V> {
         pairs
     }
 
-    /// Finds the pair with this key, or the empty slot in which to insert it.
+    /// Finds the pair whose key satisfies `is_it`, or else the empty slot for such a pair.
     fn descend(
         &self,
         hash: u64,

@@ -1,4 +1,4 @@
-//! The invariants that are also evaluated after stabilisation, on the running processes.
+//! Evaluates invariants on the running processes after stabilisation.
 
 use quorate::protocol::ProcessId;
 use quorate_checker::synchronous::each;
@@ -46,8 +46,8 @@ impl<'a> Invariants<'a> {
         self.open.retain(is_open);
     }
 
-    /// Adds the invariants that a stable state violates. If only one process has `changed` since a
-    /// state that was checked, the arguments without that process are skipped.
+    /// Adds the invariants that the stable `state` violates to `violated`. If only the process
+    /// `changed` differs from a checked state, the arguments without that process are skipped.
     #[inline]
     pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>, violated: &mut Vec<usize>) {
         if self.open.is_empty() {

@@ -19,7 +19,7 @@ struct Group<T> {
     /// The index of each predicate among the properties or the planes.
     indexes: Vec<usize>,
     predicates: Vec<T>,
-    /// For properties: the arguments without a witness.
+    /// Caches the arguments that witness none of the group's properties.
     cache: Cache<()>,
     /// For planes: a bit for each predicate. For [`Judge::messages`]: a bit for each message.
     bits: Cache<u64>,
@@ -68,7 +68,7 @@ fn add<T>(groups: &mut Vec<Group<T>>, scope: Scope, index: usize, predicate: T) 
     groups[at].predicates.push(predicate);
 }
 
-/// Drops the properties that are not in `open`. The caches stay valid for the others.
+/// Drops the properties that are not in `open`. The caches stay valid for the remaining properties.
 fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
     for group in groups.iter_mut() {
         let mut indexes = group.indexes.iter();
@@ -87,12 +87,12 @@ pub struct Judge<'a> {
     of_states: Vec<Group<Predicate>>,
     of_steps: Vec<Group<usize>>,
     planes: Vec<Group<Predicate>>,
-    /// The arguments in the current state that the cache does not have.
+    /// The current state's arguments that are not cached yet.
     missing: Vec<Key>,
 }
 
 impl<'a> Judge<'a> {
-    /// A judge of the first `count` properties.
+    /// Creates a judge that evaluates the first `count` properties of `subject`.
     pub fn new(subject: &'a dyn Subject, count: usize, caches: bool) -> Self {
         let mut judge = Self::with_scopes(subject, std::iter::empty());
         judge.caches = caches;
@@ -102,7 +102,7 @@ impl<'a> Judge<'a> {
         judge
     }
 
-    /// A judge of the properties with these indexes, each by the given scope.
+    /// Creates a judge from `scopes`, which pairs the index of each property with its scope.
     pub fn with_scopes(
         subject: &'a dyn Subject,
         scopes: impl Iterator<Item = (usize, Scope)>,
@@ -142,13 +142,13 @@ impl<'a> Judge<'a> {
         scope.filter(applies).unwrap_or(Scope::UNKNOWN)
     }
 
-    /// Evaluates only these properties from now on.
+    /// Evaluates only the properties in `open` from now on.
     pub fn look_for(&mut self, open: &[usize]) {
         retain(&mut self.of_states, open);
         retain(&mut self.of_steps, open);
     }
 
-    /// Adds to `witnessed` the properties that a new state witnesses. Arguments shared with
+    /// Finds the properties that `class` witnesses, and adds them to `witnessed`. Arguments also in
     /// `parent` are skipped, because the parent witnesses no open property.
     pub fn state(
         &mut self,
@@ -241,7 +241,7 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // The flag is set before a step that breaks a promise is in the tables.
+                // The flag is set before the tables store a step that breaks a promise.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -257,7 +257,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Adds the indexes of the planes that contain a state.
+    /// Finds the `planes` that contain `class`, and adds their indexes to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -316,7 +316,7 @@ pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// A 128-bit hash of a state. The hash of an outbox covers its sender, unless it is empty.
+/// A 128-bit hash of a state. The hash of a non-empty outbox covers its sender.
 #[inline]
 pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
     with_outboxes(system, state, all_but_network(system, state))
@@ -329,7 +329,7 @@ fn with_outboxes(system: &IdSystem<'_>, state: &[Id], [low, high]: Key) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// The parts in which a state differs from its parent: a bit for each, by its index modulo 64.
+/// The parts in which a state differs from its parent. The part at index `i` has bit `i % 64`.
 #[derive(Clone, Copy)]
 struct Difference {
     processes: u64,
@@ -362,7 +362,7 @@ impl Difference {
     }
 }
 
-/// Visits the index of each of `count` parts whose bit is set.
+/// Visits each index below `count` for which bit `index % 64` of `bits` is set.
 #[inline]
 fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     while bits != 0 {
@@ -375,7 +375,7 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Visits the arguments of a scope in a state, except those that its parent has too.
+/// Visits the arguments of `reads` in `state`, except those that the parent state also has.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

@@ -1,8 +1,8 @@
-//! The rules of links, on the messages that one process has in flight.
+//! Applies the network's rules to the messages that one process has in flight.
 //!
 //! The messages are in canonical order: sorted by value, or on a FIFO network by receiver and then
 //! in the order of sending. The rules are generic over the handle of a message, because
-//! [`Outbox`](crate::Outbox) offers them too.
+//! [`Outbox`](crate::Outbox) uses the same rules.
 
 use std::cmp::Ordering;
 
@@ -99,7 +99,7 @@ pub fn remove<H: Handle>(in_flight: &mut Vec<H>, message: H) {
     in_flight.remove(at.expect("what is removed is in flight"));
 }
 
-/// Removes the newest copy of each of these messages.
+/// Removes the newest copy of each of `messages`.
 pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
     for message in messages.iter().rev() {
         let at = in_flight.iter().rposition(|other| other == message);

@@ -1,4 +1,4 @@
-//! The environment on ids. This code knows no protocol's types, so it is compiled once.
+//! The id engine steps and searches a system. It uses no protocol's types, so it is compiled once.
 //!
 //! Each distinct process, outbox, view and message has an [`Id`], and a record in the [`Tables`].
 //! A state is a short vector of ids ([`state`]). A step looks up what becomes of each part that it
@@ -50,7 +50,7 @@ use renumbering::NumberCache;
 use spent::PastCache;
 use tables::Tables;
 
-/// The number of a process state, outbox, view, message, timer, request or list in one system.
+/// Identifies a process state, outbox, view, message, timer, request or list within one system.
 pub type Id = u32;
 
 /// A message with its link.
@@ -79,7 +79,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// The only process that the action can change, and its input.
+    /// The only process that the action can change, and the input to that process.
     #[inline]
     pub fn input(self) -> Option<(ProcessId, Input)> {
         Some(match self {
@@ -166,7 +166,7 @@ pub trait Code {
     /// The kind of a timer that is set at a process.
     fn timer_kind(&self, process: Id, timer: Id) -> TimerKind;
 
-    /// For each of these timers, whether the application withholds it in a state.
+    /// Sets `withheld` to whether the application withholds each of `timers` in `state`.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
     /// See [`crate::renumbering::bound_unstable_campaigns`].
@@ -196,13 +196,13 @@ pub trait Code {
     /// Renumbered variants of the `sent` messages, which the check of spent messages also covers.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
-    /// A hash of the state of a process that is up, without its disk and its pending records.
+    /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
     fn state_hash(&self, process: Id) -> u128;
 
-    /// Delivers each message to a process, up to the first that has an effect other than sending.
+    /// Delivers `messages` to `process`, and stops once a message has an effect other than a send.
     fn probe(&self, process: Id, messages: &[Id]) -> Probed;
 
-    /// A process, a message or a view with permuted process ids. The system has a symmetry.
+    /// Permutes the process ids in `part`. The system must use symmetry reduction.
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
@@ -234,7 +234,7 @@ pub struct Scratch {
     pub notes: Option<Vec<Note>>,
     /// Whether states lack messages, so that guards must not read the network.
     hides_network: bool,
-    /// Whether the view stays as it is after the system has settled, apart from its stage.
+    /// Whether only the stage of the view may change after the system has settled.
     keeps_view: bool,
     /// Whether messages to processes that are down stay in flight after the system has settled.
     holds_messages: bool,
@@ -251,7 +251,7 @@ impl Scratch {
         }
     }
 
-    /// A scratch for stepping tuples.
+    /// Scratch space for stepping tuples, which hides the network from guards.
     pub fn hiding_network() -> Self {
         Self {
             hides_network: true,

@@ -1,5 +1,5 @@
-//! Any system with its properties as one `stateright::Model`. Replay, validation, random walks and
-//! reports are generic over a model, so they are compiled for this one only.
+//! Presents every system as the same `stateright::Model` type. Replay, validation, random walks and
+//! reports are generic over the model, so they are then compiled only once.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -31,17 +31,17 @@ pub trait Subject: Sync {
     /// The code for [`Reduction::Numbers`].
     fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
 
-    /// The canonical form by the typed function: see [`Reduction::Typed`].
+    /// Computes the canonical form of `state` with the typed function: see [`Reduction::Typed`].
     fn canonical(&self, state: &[Id]) -> State;
 
     fn property(&self, index: usize) -> Option<&Outline>;
 
     fn assumption(&self, index: usize) -> Option<Assumption>;
 
-    /// The class of an action under one assumption.
+    /// The fairness class of `action` under the assumption at index `assumption`.
     fn class(&self, assumption: usize, action: Action) -> Option<u64>;
 
-    /// Evaluates predicates on a state, and sets a bit for each that is true. There are at most 64.
+    /// Evaluates at most 64 `predicates` on `state`, and sets a bit for each true predicate.
     fn evaluate(&self, state: Class<'_>, network: Network, predicates: &[Predicate]) -> u64;
 
     /// Sets a bit for each of `properties` (at most 64) that the step witnesses.
@@ -122,7 +122,7 @@ pub struct Outline {
     pub name: &'static str,
     pub expected: bool,
     pub kind: Kind,
-    /// The scopes of its functions.
+    /// The scope of the goal. `trigger` and `bound` are the scopes of the other predicates.
     pub goal: Scope,
     pub trigger: Option<Scope>,
     pub bound: Option<Scope>,
@@ -253,7 +253,7 @@ impl<'a> Canonicaliser<'a> {
         }
     }
 
-    /// Writes the canonical form of a state. A thread of a search passes its scratch.
+    /// Writes the canonical form of `state` to `canonical`. Search threads pass their `scratch`.
     #[inline]
     pub fn write(
         &self,
@@ -383,13 +383,13 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // The flag is set before a step that breaks a promise is in the tables.
+        // The flag is set before the tables store a step that breaks a promise.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }
 }
 
-/// The property that evaluates the subject's property with this index.
+/// Builds a property of the `IdModel` that delegates to the subject's property at `index`.
 fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
     let on_state = |predicate, wanted: bool| -> OnState<IdModel<'a>> {
         Arc::new(move |model, state| holds(model, state, predicate) == wanted)

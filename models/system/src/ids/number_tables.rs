@@ -1,4 +1,4 @@
-//! The distinct sets of ballots or terms in a system, and their renamings.
+//! Interns the sets of ballots or terms in a system, and their renamings.
 
 use itertools::Itertools;
 
@@ -18,11 +18,11 @@ pub struct NumberTables {
 }
 
 pub struct NumberSet {
-    /// Sorted.
+    /// The members of the set, in ascending order.
     pub numbers: Box<[Number]>,
-    /// The union with each other set.
+    /// Caches the union of this set with each other set.
     unions: Row<1, 16>,
-    /// The renaming of a state with these numbers, by form and counters.
+    /// Caches the renaming of a state that has this set, keyed by form and counters.
     pub renamings: Row<1, 4>,
 }
 

@@ -1,9 +1,9 @@
-//! The representative of an orbit under permutations of interchangeable processes.
+//! Finds the representative of an orbit under permutations of interchangeable processes.
 //!
 //! The representative is the smallest state of the orbit by the content hashes of its parts, so it
-//! is the same in every run. A process and its outbox have a *signature*: the smallest hash among
-//! their permuted forms. Only permutations that sort the signatures are compared. Usually there is
-//! one.
+//! is the same in every run. Each process and each outbox has a *signature*: the smallest hash
+//! among its permuted forms. Only permutations that sort the signatures are compared. Usually just
+//! one permutation does so.
 
 use std::cmp::Ordering;
 
@@ -85,7 +85,7 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Another state of the same orbit, if there is one.
+    /// Applies a permutation other than the identity, if any. The result may equal `state`.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -94,17 +94,17 @@ impl<'a> IdSystem<'a> {
         permuted
     }
 
-    /// A process under the permutation of this index.
+    /// Applies the permutation at index `at` to `process`.
     pub fn permuted_process(&self, process: Id, at: usize) -> Id {
         self.process_forms(process).all[at]
     }
 
-    /// A view under the permutation of this index.
+    /// Applies the permutation at index `at` to `view`.
     pub fn permuted_view(&self, view: Id, at: usize) -> Id {
         self.view_forms(view).all[at]
     }
 
-    /// A message under each permutation.
+    /// The images of `message`, indexed by permutation.
     pub fn message_forms(&self, message: Id) -> &'a [Id] {
         let permuted = |_, to: &Permutation| self.code.permuted(Part::Message(message), to);
         let hash = |id| self.tables.message(id).hash;
@@ -112,7 +112,7 @@ impl<'a> IdSystem<'a> {
         self.forms(row, permuted, hash).all
     }
 
-    /// The indexes of the permutations that sort processes of these ranks.
+    /// The indexes of the permutations that sort the processes by `ranks`.
     fn sorting_permutations(&self, ranks: Ranks) -> &'a [Id] {
         let symmetry = self.symmetry();
         self.tables.list(symmetry.sorting.recall(ranks, || {
@@ -128,7 +128,7 @@ impl<'a> IdSystem<'a> {
         }))
     }
 
-    /// Writes a state under the permutation of this index.
+    /// Applies the permutation at index `at` to `state`, and writes the result to `permuted`.
     pub fn permute(&self, state: &[Id], at: usize, permuted: &mut [Id]) {
         let (to, from) = &self.symmetry().permutations[at];
         permuted.copy_from_slice(state);
@@ -159,7 +159,7 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// The images of a part, cached in its `row`. The cached list repeats the smallest at its end.
+    /// The images of a part. `row` caches them, followed by the image with the smallest hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

@@ -1,4 +1,4 @@
-//! The permutations of interchangeable processes.
+//! Enumerates the permutations of interchangeable processes.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize};
 
@@ -13,20 +13,20 @@ use crate::environment::cuts::PROCESSES_MAX;
 pub struct Symmetry {
     /// Sets of processes that are interchangeable among themselves.
     pub interchangeable: Vec<ProcessSet>,
-    /// Every permutation within those sets, with its inverse. The first is the identity.
+    /// Every permutation within `interchangeable`, with its inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
     /// Maps ranks to the list of permutations that sort the processes by rank.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states in the orbits that were counted.
     pub states: AtomicUsize,
-    /// The number of images on which the properties were compared, and whether one differed.
+    /// How many permuted states had their properties compared. `differs` records a mismatch.
     pub compared: AtomicUsize,
     pub differs: AtomicBool,
     /// The names of the liveness properties, which are not checked on orbits.
     pub left_out: Vec<&'static str>,
 }
 
-/// The rank of each process by signature, among those that it is interchangeable with.
+/// The rank of each process's signature within its set of interchangeable processes.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {
@@ -63,7 +63,7 @@ impl Symmetry {
         }
     }
 
-    /// The indexes of all permutations except the identity. `content_hash` selects the first.
+    /// The indexes of all permutations except the identity, rotated by `content_hash`.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

@@ -1,7 +1,7 @@
-//! Table-driven canonical forms that renumber ballots or terms.
+//! Computes canonical forms of states by renumbering their ballots or terms.
 //!
 //! Each part has a set of numbers. The union of these sets chooses a renaming, and the renaming
-//! maps each part to another. All three steps are looked up.
+//! maps each part to another part. Tables cache the sets, the renamings and the renamed parts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,10 +20,10 @@ pub trait NumberCode {
     /// The numbers in a process or a message.
     fn numbers(&self, part: Part) -> BTreeSet<Number>;
 
-    /// A process or a message with other numbers.
+    /// Applies `renaming` to a process or a message.
     fn renamed(&self, part: Part, renaming: &Renaming) -> Id;
 
-    /// The renaming of a state with these numbers.
+    /// The renaming that converts a state with `numbers` and `counters` to `form`.
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
@@ -172,7 +172,7 @@ impl Renumberer<'_> {
         })
     }
 
-    /// The part with this id under a renaming.
+    /// Applies `renaming` to `part`, whose id is `id`.
     #[inline]
     fn renamed(self, part: Part, id: Id, renaming: Id) -> Id {
         let numbers = &self.system.tables.numbers;

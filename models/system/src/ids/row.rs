@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 const VACANT: u32 = 0;
 /// The key of a slot whose value is being written.
 const BUSY: u32 = u32::MAX;
-/// How many slots of a level a key may occupy. If all are taken, it goes to the next level.
+/// The number of candidate slots for a key in a level. If all are taken, the next level is tried.
 const WINDOW: usize = 4;
 /// The ratio between the sizes of consecutive levels.
 const GROWTH: usize = 4;
 
-/// An insert-only map from keys other than 0 and `u32::MAX` to `WORDS` numbers. Its first level
-/// has `INLINE` slots, a power of two.
+/// An insert-only map whose values have `WORDS` words. A key must not be 0 or `u32::MAX`. The first
+/// level has `INLINE` slots, which must be a power of two.
 ///
 /// A value is a function of its key. If two threads insert a key at once, it may be stored twice.
 pub struct Row<const WORDS: usize, const INLINE: usize> {
@@ -74,7 +74,7 @@ impl<const WORDS: usize, const INLINE: usize> Default for Row<WORDS, INLINE> {
 }
 
 impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
-    /// The value of a key: stored, or else computed and stored now.
+    /// Returns the stored value of `key`. On a miss, calls `compute` and stores the result.
     #[inline]
     pub fn recall(&self, key: u32, compute: impl FnOnce() -> [u32; WORDS]) -> [u32; WORDS] {
         match self.get(key) {

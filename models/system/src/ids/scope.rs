@@ -1,6 +1,6 @@
-//! Which parts of a state a predicate reads.
+//! A *scope* declares which parts of a state a predicate reads.
 //!
-//! A `Condition` is a released type that holds plain functions, so it has no field for this. A
+//! `Condition` is a released type that holds plain functions, so it has no field for a scope. A
 //! scoped predicate therefore owns its [`Scope`], and states it when [`ask`] calls it. A function
 //! that only wraps a scoped predicate cannot answer, because it may read more or negate the result.
 
@@ -109,7 +109,7 @@ pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }
 
-/// An `Arc` of the predicate `|arguments| holds`, which gives `reply` to [`ask`].
+/// Wraps the predicate `|arguments| holds` in an `Arc`. The predicate answers [`ask`] with `reply`.
 macro_rules! scoped {
     (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
         $crate::ids::scope::with_address(|this| {

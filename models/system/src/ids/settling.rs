@@ -1,7 +1,7 @@
-//! The steps of a system that *settles*: an unreliable network that becomes synchronous.
+//! Steps a system that *settles*, which means that its unreliable network becomes synchronous.
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
-//! 2. Some tolerated set of processes may then crash, even if no crash is left.
+//! 2. Some tolerated set of processes may then crash, even if the crash budget is used up.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timers are
 //!    accurate ([`super::time`]), and no guard bounds them. Like timers, retried requests and [new
@@ -124,7 +124,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// A crash on a set network.
+    /// The action that crashes process `id` and loses no messages, as on a set network.
     pub fn crash(&self, id: ProcessId) -> Action {
         Action::Crash(id, self.tables.intern_list(&[]))
     }

@@ -83,7 +83,7 @@ impl IdSystem<'_> {
             && self.past(message.id, Party::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether all three conditions of some rule hold of a message.
+    /// Whether `message` meets all three conditions of some rule for spent messages.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -106,7 +106,7 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// A bit for each rule whose condition on a part holds.
+    /// A bit mask of the rules whose condition on `party` holds for `part` and `message`.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);
@@ -129,7 +129,7 @@ impl IdSystem<'_> {
 pub(super) struct PastCache(Slots<u64>);
 
 impl PastCache {
-    /// The bits of a slot that hold rules. A result with higher rules is not cached.
+    /// The number of bits for rules in a slot. A result that needs more bits is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
     /// The key of a slot, which is not zero, and its hash.

@@ -1,4 +1,4 @@
-//! A state as a slice of ids: the view, two words of [`Counters`], the processes, the outboxes.
+//! A state is a slice of ids: the view, two words of [`Counters`], the processes and the outboxes.
 
 use std::hash::{Hash, Hasher};
 
@@ -34,7 +34,7 @@ pub fn parts_mut(state: &mut [Id]) -> (&mut [Id], &mut [Id]) {
     state[PARTS..].split_at_mut(processes)
 }
 
-/// The beginning of a state. The processes and the outboxes are pushed next.
+/// Begins a state with `view` and `counters`. The caller appends the processes and the outboxes.
 pub fn without_parts(view: Id, counters: Counters) -> State {
     let mut state = State::from_slice(&[view, 0, 0]);
     counters.write(&mut state);
@@ -48,7 +48,7 @@ pub struct Counters {
     pub drops: u8,
     pub partitions: u8,
     pub stable: bool,
-    /// A bit for each process. Only systems of at most 16 processes have partitions.
+    /// One side of the partition, as a bit mask. Partitions require at most 16 processes.
     pub cut: u16,
     pub campaigned: Option<ProcessId>,
 }

@@ -1,4 +1,4 @@
-//! The search on ids: one [`IdStepper`] for each thread.
+//! Runs the full search on the id engine, with one [`IdStepper`] for each thread.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -206,7 +206,7 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// The enabled actions, in the buffer `self.actions`, which the caller puts back.
+    /// Takes the buffer `self.actions` and fills it with enabled actions. The caller puts it back.
     fn take_actions(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Vec<Action> {
         let mut actions = std::mem::take(&mut self.actions);
         actions.clear();
@@ -245,7 +245,7 @@ impl<'a> Steps<'a> {
         *lowered == *class.canonical && catch_unwind(AssertUnwindSafe(compare)).unwrap_or(false)
     }
 
-    /// The set of the steps from a state, each as its fairness class and the class of its target.
+    /// The steps from `state`, each as its fairness class and its target's canonical fingerprint.
     fn all_from(
         &mut self,
         system: &IdSystem<'_>,

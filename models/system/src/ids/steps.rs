@@ -1,4 +1,4 @@
-//! The actions of the environment, and their effects.
+//! Lists the enabled actions of a state, and applies them.
 
 use quorate::protocol::ProcessId;
 
@@ -148,7 +148,7 @@ impl IdSystem<'_> {
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
-    /// Whether an enabled action changes nothing. Only promises and step properties see it.
+    /// Whether an enabled action changes nothing. Only promises and step properties see such steps.
     pub fn stutters(&self, state: &[Id], action: Action) -> bool {
         let mut next = State::from_slice(state);
         !self.apply(state, action, &mut next, &mut Scratch::default())
@@ -221,7 +221,7 @@ impl IdSystem<'_> {
             .any(|(after, before)| after != before)
     }
 
-    /// Whether a delivery leaves the state as it is. On a set network most do, so this is checked
+    /// Whether delivering `message` changes nothing. That is common on a set network, so this runs
     /// before the state is copied.
     #[inline]
     fn is_ignored(&self, state: &[Id], message: Message) -> bool {
@@ -243,7 +243,7 @@ impl IdSystem<'_> {
         })
     }
 
-    /// Sends a list of messages. Returns for each whether the network accepted it.
+    /// Sends the list `sent`, and returns whether the network accepted each message.
     fn send_all(&self, in_flight: &mut Vec<Message>, sent: Id) -> Vec<bool> {
         let sent = self.tables.list(sent).iter();
         sent.map(|message| self.send(in_flight, *message)).collect()
@@ -338,8 +338,8 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Removes the oldest messages of full links, if the environment says so. This comes after
-    /// forgetting, so that spent messages displace no others.
+    /// Removes the oldest messages of full links under `FullLinks::PushOut`. This runs after
+    /// `forget`, so that spent messages displace no other messages.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);

@@ -1,4 +1,4 @@
-//! The record of each id, with its cached transitions.
+//! Stores the record of each id, with its cached transitions.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -49,7 +49,7 @@ pub struct Settles {
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
-    /// The last [stage](ViewRecord::stage) of new work, or 0 if there is none.
+    /// The last [stage](ViewRecord::stage) of new work, or 0 if there is no new work.
     pub last_stage: u8,
     /// Whether the search for safety should merge states.
     pub prefers_merging: bool,
@@ -212,7 +212,7 @@ impl ViewRecord {
         }
     }
 
-    /// The changes that were computed so far, each with the view after it.
+    /// The cached changes of this view, each with the resulting view.
     pub fn known_steps(&self) -> Vec<(News, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
@@ -322,7 +322,7 @@ impl Tables {
         ids.iter().map(|id| self.message(*id).message).collect()
     }
 
-    /// The outbox of these messages, which are in canonical order.
+    /// Interns an outbox. `in_flight` must be in canonical order.
     pub fn intern_outbox(&self, in_flight: &[Message]) -> Id {
         let link_max = usize::from(self.environment.link_max);
         let record = || OutboxRecord {
@@ -338,7 +338,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// An outbox after a change, which is a function of `kind` and `argument`.
+    /// Applies `change` to `outbox`. The result is cached by `kind` and `argument`.
     #[inline]
     pub fn outbox_after(
         &self,
@@ -410,7 +410,7 @@ impl IdSystem<'_> {
         link::send(in_flight, &self.tables.environment, message, by_value)
     }
 
-    /// An outbox in which each message is replaced.
+    /// Applies `replace` to each message of `outbox`, and returns the id of the resulting outbox.
     pub fn map_outbox(&self, outbox: Id, replace: &dyn Fn(Id) -> Id) -> Id {
         let tables = self.tables;
         let old = tables.outbox(outbox).in_flight.iter();

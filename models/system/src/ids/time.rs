@@ -18,7 +18,7 @@
 //!   partitioned from the timer's owner. Quiescence does not imply this, because a live peer may be
 //!   silent while it waits for another process. Without partitions, this rule gives a perfect
 //!   failure detector (Chandra and Toueg, 1996).
-//! * A timer that a peer's [heartbeats](TimerKind::Heartbeat) restart does not fire while those
+//! * A timer does not fire if a peer's [heartbeats](TimerKind::Heartbeat) restart it and those
 //!   heartbeats can arrive.
 //! * Only one process at a time may start an [election](TimerKind::Campaigns), because competing
 //!   elections could livelock. With [`Campaigns::InTurn`], the candidates take turns, which models
@@ -203,7 +203,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether a timer is set, and would not fire if timers were accurate.
+    /// Whether `timer` is set but could not fire if timers were accurate.
     pub fn is_premature(&self, state: &[Id], owner: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[owner.index()];
         let mut timers = set_timers(process, self.process(process));

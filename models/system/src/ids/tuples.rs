@@ -1,4 +1,4 @@
-//! Steps of *tuples*: states on a set network whose outboxes have only the recorded messages.
+//! Steps *tuples*, which are states on a set network whose outboxes hold only recorded messages.
 
 use super::derived::Derived;
 use super::spent::Touched;

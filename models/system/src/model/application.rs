@@ -1,4 +1,4 @@
-//! The application above the processes.
+//! Defines `Application`, which submits requests to the processes and records their outputs.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -59,7 +59,7 @@ pub trait Application<P: Protocol> {
         None
     }
 
-    /// Further facts of a process that is down, such as the log on its disk.
+    /// Additional facts to show for a crashed process, such as the log on its disk.
     fn facts_on_disk(&self, _durable: &P::Durable) -> Vec<Fact> {
         Vec::new()
     }
@@ -71,12 +71,12 @@ pub trait Application<P: Protocol> {
     }
 
     /// Whether the clients have started all the operations that the parameters allow. The
-    /// Explorer's free play says so.
+    /// Explorer reports this condition during free play.
     fn is_exhausted(&self, _view: &Self::View) -> bool {
         false
     }
 
-    /// Whether a step between these states of a process exercises a feature. This is called for
+    /// Whether a process's step from `before` to `after` exercises `feature`. This is called for
     /// each [declared](quorate_checker::entry::Family::FEATURES) feature that names no predicate.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
         false
@@ -178,7 +178,7 @@ pub trait Application<P: Protocol> {
         size(process.durable)
     }
 
-    /// Whether a set timer may fire. Use it to bound ballots or terms that would grow forever.
+    /// Whether a running timer may fire. Use it to bound ballots or terms that would grow forever.
     fn permits(&self, _process: ProcessId, _knows: &P::State, _timer: &P::Timer) -> bool {
         true
     }
@@ -189,7 +189,7 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Whether to disable, in this state, a timer that [`Application::permits`] allows. Use it for
+    /// Whether `state` disables a timer although [`Application::permits`] allows it. Use this for
     /// bounds that depend on several processes.
     fn withholds(
         &self,

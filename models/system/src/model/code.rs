@@ -1,4 +1,4 @@
-//! The typed protocol and application behind the tables: the only code that a table miss runs.
+//! Calls the typed protocol and application when a look-up in the tables misses.
 
 use std::cmp::Ordering;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -229,7 +229,7 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Interns the messages and the outputs among a process's events, and returns the two ids.
+    /// Interns the messages and the outputs in `events` as two lists, and returns the lists' ids.
     fn releases(
         &self,
         tables: &Tables,

@@ -1,4 +1,4 @@
-//! Sequence diagrams: the events of a run, before they are [drawn](quorate_checker::sequence).
+//! Arranges the events of a run for a [sequence diagram](quorate_checker::sequence).
 //!
 //! Time runs downwards in *beats*. A beat holds everything that one process does at one moment. A
 //! step may have several beats, and a message always arrives in a later beat than it was sent in.
@@ -43,11 +43,11 @@ pub struct Recording<P: Protocol + 'static> {
 pub struct RecordedStep<P: Protocol + 'static> {
     /// The action.
     pub action: Action<P>,
-    /// Its events.
+    /// The events that the action caused.
     pub events: Vec<Event<P>>,
     /// The messages in flight afterwards.
     pub in_flight: Vec<Envelope<P::Message>>,
-    /// The messages that were lost at once, by a bound of the model.
+    /// The messages that a bound of the model dropped as soon as they were sent.
     pub lost: Vec<Envelope<P::Message>>,
 }
 
@@ -115,7 +115,7 @@ trait Wording {
 }
 
 impl Script {
-    /// The script of a run. `begins_late` says that processes started before its first state.
+    /// Describes `run`. `begins_late` means that the processes started before the run began.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -290,7 +290,6 @@ impl<'a> Story<'a> {
         });
     }
 
-    /// The index of the current beat.
     fn now(&self) -> usize {
         self.beats.len() - 1
     }

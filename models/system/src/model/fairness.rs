@@ -80,7 +80,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// durable. If `recoveries` is set, processes also recover.
     ///
     /// Timers need strong fairness. Accurate timers fire only in quiescent states, so a process
-    /// that keeps sending repeatedly disables the timers of the others.
+    /// that keeps sending disables the timers of other processes again and again.
     pub fn fairness_of_classes(
         environment: &Environment,
         recoveries: bool,

@@ -107,7 +107,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.describe_ids(&self.ids_of_run(run, |state| state))
     }
 
-    /// A run on ids. `of_system` finds the system's state in a state of the run.
+    /// Converts `run` to ids. `of_system` extracts the system's state from a state of `M`.
     pub(crate) fn ids_of_run<M: Model<Action = Action<P>>>(
         &self,
         run: &Run<M>,
@@ -130,7 +130,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         report(run, &step, &|state| self.beliefs(&self.typed(state)))
     }
 
-    /// The action of a step, and its events.
+    /// Describes `action` and each of its events in a sentence.
     pub(crate) fn step_sentences(
         &self,
         narrator: &Narrator,

@@ -136,7 +136,7 @@ type QuotientBy<P, A> = (&'static dyn Numbering<P, A>, CanonicalForm<P, A>);
 pub type Step<P, A> = (SystemState<P, A>, Vec<Event<P>>);
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// The processes of a protocol in an environment, with an application above them.
+    /// Creates a system that runs `protocol` in `environment`, with `application` as its client.
     ///
     /// # Panics
     ///
@@ -173,7 +173,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     /// Stops counting crashes, so that a process may restart any number of times.
     /// [`Environment::down_max`] still applies.
     ///
-    /// The states are finite only if a recovery increments nothing, such as an epoch.
+    /// The state space is finite only if recovery increments no counter, such as an epoch.
     ///
     /// # Panics
     ///
@@ -194,7 +194,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Before stabilisation, lets a process's campaign timer fire only if `allows` accepts its
+    /// Before stabilisation, a campaign timer may fire only if `allows` accepts its process's
     /// state. That reserves ballots or terms for the campaigns after stabilisation.
     pub fn bound_unstable_campaigns(
         &mut self,

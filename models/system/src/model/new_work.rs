@@ -12,9 +12,9 @@ const REQUESTS_MAX: usize = 100;
 
 /// A client that makes one request after another once a system has [settled](super::settle).
 ///
-/// A system that can never serve a request again looks settled, unless a client makes one. The
+/// Without a new request, a system that can no longer serve requests would look healthy. The
 /// client acts only while no message is in flight. It may put off its first request for any finite
-/// time, and makes each further one before the next timer fires.
+/// time, and makes each later request before the next timer fires.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct NewWork<P: Protocol> {
@@ -41,7 +41,7 @@ impl<P: Protocol> NewWork<P> {
     ///
     /// # Panics
     ///
-    /// If the client has 100 requests.
+    /// If the client already has 100 requests.
     pub fn then(mut self, choices: Requests<P>, is_response: Recognises<P>) -> Self {
         assert!(
             self.calls.len() < REQUESTS_MAX,

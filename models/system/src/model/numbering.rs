@@ -16,10 +16,10 @@ use crate::processes::Process;
 /// computes it once for each set. If the renaming needs another fact about a process, encode that
 /// fact as a number of a separate kind.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
-    /// The numbers in a process.
+    /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;
 
-    /// The numbers in a message.
+    /// The ballots or terms in `message`.
     fn in_message(&self, message: &P::Message) -> BTreeSet<Number>;
 
     /// Applies a renaming to a process.
@@ -28,7 +28,7 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// Applies a renaming to a message.
     fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message;
 
-    /// The renaming that gives the canonical form of a state with these sorted numbers.
+    /// The renaming that makes a state canonical, given the state's sorted `numbers`.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
     /// A renaming to another state of the class, for
@@ -40,7 +40,7 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Faults {
-    /// The number of crashes.
+    /// The number of crashes that may still happen.
     pub crashes: u8,
 }
 

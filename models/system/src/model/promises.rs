@@ -91,7 +91,7 @@ impl<P: Protocol + 'static> Promises<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// The property that an audit accepts every step. A system has at most one.
+    /// Builds the property that `holds` accepts every step. A system has at most one audit.
     pub(crate) fn audit_steps(&mut self, name: &'static str, holds: Audit<P>) -> Property<Self> {
         self.promises.audit = Some((self.promises.all.len(), holds));
         self.add_promise(name, Box::new(|_| true))

@@ -63,7 +63,7 @@ pub struct AbstractState<'a> {
 }
 
 impl AbstractState<'_> {
-    /// The tuples of a relation that begin with `prefix`, in ascending order.
+    /// Lists the tuples that begin with `prefix` in `relation`, in ascending order.
     pub fn tuples(&self, relation: &str, prefix: &[Element]) -> &[Tuple] {
         self.evaluator.tuples(&self.history.state, relation, prefix)
     }

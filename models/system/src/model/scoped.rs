@@ -7,7 +7,7 @@
 //! Scoped properties allow subsumption, as they cannot detect the absence of an unrecorded message.
 //!
 //! The conditions are ordinary [`Condition`]s, so every other checker accepts them too. A function
-//! that wraps one has no scope. It is evaluated on every state, and the check prints a note.
+//! that wraps a scoped predicate has no scope. It runs on every state, and the check prints a note.
 
 use std::sync::OnceLock;
 
@@ -212,7 +212,7 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 
 /// Declares that a property's state predicates do not read the network. Reading it then panics.
 ///
-/// This includes liveness properties and their bounds, but not step properties or scoped
+/// The declaration covers liveness properties and their bounds, but not step properties or scoped
 /// conditions.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,

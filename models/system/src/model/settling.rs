@@ -38,8 +38,8 @@ impl<P: Protocol> Default for Settling<P> {
 }
 
 impl<P: Protocol> Settling<P> {
-    /// Lets at most `count` of these processes stay down forever, in addition to those of earlier
-    /// calls.
+    /// Lets at most `count` processes of `among` stay down forever, in addition to the processes
+    /// that earlier calls tolerate.
     pub fn tolerating(mut self, count: usize, among: impl IntoIterator<Item = ProcessId>) -> Self {
         let among: ProcessSet = among.into_iter().collect();
         for id in among.iter() {
@@ -113,11 +113,11 @@ impl Environment {
 /// [`pairs`](crate::scoped::pairs) after stabilisation, on the running processes.
 ///
 /// The search finds every state of the processes by subsumption, and follows the synchronous runs
-/// from each. It works with [`orbits`](crate::orbits). See `docs/evidence/reductions.md` for why.
+/// from each. It works with [`orbits`](crate::orbits), as `docs/evidence/reductions.md` explains.
 ///
 /// # Panics
 ///
-/// If the environment does not allow it: see [`Environment::validate_settling`].
+/// If the environment does not allow settling: see [`Environment::validate_settling`].
 pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
     checked: &mut Claimed<System<P, A>>,
     settling: Settling<P>,

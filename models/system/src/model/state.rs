@@ -48,7 +48,7 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The process that campaigned last. Tracked only with accurate timers and campaigns in turn.
+    /// The process that campaigned last. Tracked only with accurate timers and `Campaigns::InTurn`.
     pub campaigned: Option<ProcessId>,
 }
 

@@ -1,4 +1,4 @@
-//! The typed value behind each id, and the conversions between typed states and states on ids.
+//! Stores the typed value behind each id, and converts states between typed values and ids.
 //!
 //! The values are [`Interned`], so they stay allocated. An id belongs to one system. A value that
 //! another system has made is interned again.
@@ -61,8 +61,8 @@ impl<T: Eq + Hash, M> Store<T, M> {
         })
     }
 
-    /// Adds a value, unless another thread has just done so. `record` is called with its id,
-    /// and returns its memo.
+    /// Adds `value`, unless another thread has just done so. `record` receives the new id, and
+    /// returns the value's metadata.
     fn add(&self, owner: ProcessId, hash: u128, value: T, record: &mut dyn FnMut(Id) -> M) -> Id {
         let value = std::cell::RefCell::new(Some(value));
         let is_equal = |id| {
@@ -94,7 +94,7 @@ impl<T: Clone + Eq + Hash> Store<T> {
     }
 }
 
-/// The values of a system that depend on its protocol alone.
+/// The interned values whose types depend only on the protocol.
 #[derive_where(Default)]
 pub(crate) struct Stores<P: Protocol + 'static> {
     system: SystemId,
@@ -115,7 +115,7 @@ pub(crate) struct Reported<P: Protocol> {
     pub observed: Vec<Event<P>>,
 }
 
-/// The values of a system that depend on its messages alone.
+/// The interned values whose types depend only on the message type.
 #[derive_where(Default)]
 pub(crate) struct NetworkStores<M: 'static> {
     pub envelopes: Store<Envelope<M>>,
@@ -374,7 +374,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The network of these messages, which are in canonical order.
+    /// Builds a network from `in_flight`, which must be in canonical order.
     pub(crate) fn network_of(
         &self,
         in_flight: &[Interned<Envelope<P::Message>>],

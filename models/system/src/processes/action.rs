@@ -19,7 +19,7 @@ pub enum Action<P: Protocol + 'static> {
     Submit(ProcessId, Interned<P::Request>),
     /// A process's oldest pending record becomes durable.
     Flush(ProcessId),
-    /// A process crashes, and these messages that it had sent are lost.
+    /// A process crashes, and the listed messages from that process are lost.
     Crash(ProcessId, Envelopes<P::Message>),
     /// A process restarts from its disk.
     Recover(ProcessId),

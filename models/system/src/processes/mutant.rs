@@ -68,7 +68,7 @@ pub struct Mutated<P: Protocol> {
 }
 
 impl<P: Protocol> Mutated<P> {
-    /// The protocol without a bug.
+    /// Wraps `protocol` without injecting a bug.
     pub fn of(protocol: P) -> Self {
         Self {
             protocol,
@@ -204,7 +204,7 @@ impl<R: Copy, P: Protocol> Debug for Bug<R, P> {
     }
 }
 
-/// Turns the forced writes that `is_lazy` selects into lazy writes.
+/// Makes a forced write lazy if `is_lazy` accepts its record.
 pub fn unforced<P: Protocol>(
     effects: Vec<Effect<P>>,
     is_lazy: fn(&RecordOf<P>) -> bool,

@@ -90,7 +90,7 @@ impl<M: Data> Network<M> {
         outboxes.flat_map(|outbox| outbox.in_flight())
     }
 
-    /// The sender, the receiver and the messages of each link that has any, in words.
+    /// The sender, the receiver and the formatted messages of each non-empty link.
     pub(crate) fn links_in_words(
         &self,
         notation: Notation,
@@ -126,7 +126,7 @@ impl<M: Data> Handle for Interned<Envelope<M>> {
 }
 
 impl<M: Data> Outbox<M> {
-    /// The outbox of these messages, which are in canonical order.
+    /// `in_flight` must be in canonical order.
     pub(crate) fn of(in_flight: Vec<Interned<Envelope<M>>>) -> Self {
         Self { in_flight }
     }
@@ -150,7 +150,7 @@ impl<M: Data> Outbox<M> {
         link::deliverable(&self.in_flight, kind)
     }
 
-    /// Takes the oldest copy of an envelope out.
+    /// Removes the oldest copy of `envelope`.
     pub fn remove(&mut self, envelope: Interned<Envelope<M>>) {
         link::remove(&mut self.in_flight, envelope);
     }

@@ -2,7 +2,7 @@
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 
-/// A hold-back queue whose records, messages and outputs are renamed.
+/// Copies `hold_back`, and renames its contents with `record`, `message` and `output`.
 pub fn hold_back_in_other_words<P: Protocol, W>(
     hold_back: &HoldBack<P>,
     words: &mut W,
@@ -28,7 +28,7 @@ pub fn hold_back_in_other_words<P: Protocol, W>(
     }))
 }
 
-/// The hold-back queue of these pending records, oldest first.
+/// Builds a hold-back queue from `pending`, which must list the oldest record first.
 pub fn hold_back_of<P: Protocol>(pending: impl IntoIterator<Item = Pending<P>>) -> HoldBack<P> {
     let mut hold_back = HoldBack::new();
     let mut released = Vec::new();

@@ -67,13 +67,13 @@ pub enum Happening<P: Protocol + 'static> {
 pub struct ProtocolStep<'a, P: Protocol> {
     /// The process that takes the step.
     pub process: ProcessId,
-    /// Its state before the step.
+    /// The state of the process before the step.
     pub before: &'a P::State,
     /// The cause of the step.
     pub input: &'a Input<P>,
     /// The effects, in order.
     pub effects: &'a [Effect<P>],
-    /// Its state after the step.
+    /// The state of the process after the step.
     pub after: &'a P::State,
 }
 
@@ -289,7 +289,7 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Rejects an output if an equal one is held back, and a send that the network would drop as a
+    /// Rejects an output if an equal one is held back. Rejects a send that would be dropped as a
     /// surplus copy. On a set network, any held-back copy counts. Otherwise only copies released by
     /// the same flush count, because a copy released earlier may already have been delivered.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {

@@ -1,4 +1,4 @@
-//! Actions and events with text in place of a protocol's values, and their sentences. This code is
+//! Formats actions and events as sentences. Text replaces the protocol's values, so this code is
 //! compiled once for all protocols.
 
 use std::any::Any;
@@ -145,7 +145,7 @@ pub(crate) struct ProcessText {
 pub(crate) struct PendingText {
     pub forced: bool,
     pub record: String,
-    /// The releases that wait for it.
+    /// The held-back effects that wait for this record.
     pub releases: Vec<String>,
 }
 

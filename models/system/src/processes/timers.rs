@@ -1,4 +1,4 @@
-//! Checks that the timers set and cancelled by effects match `Protocol::timers`.
+//! Checks that a step's effects set and cancel timers in agreement with `Protocol::timers`.
 
 use quorate::protocol::{Effect, Input, Protocol};
 

@@ -68,7 +68,7 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are spent for some sender, receiver and view found.
+    /// The number of messages that are spent for some visited sender, receiver and view.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
@@ -92,16 +92,16 @@ pub struct Violation<P: Protocol + 'static> {
 pub enum Fault<P: Protocol + 'static> {
     /// The message stops being spent after a step of its sender or receiver.
     Revived {
-        /// The process before.
+        /// The process before the step.
         before: Process<P>,
-        /// The process afterwards.
+        /// The process after the step.
         after: Process<P>,
     },
     /// The message stops being spent after a request or an output changes the view.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
-        /// The receiver, before.
+        /// The receiver before the delivery.
         receiver: Process<P>,
         /// Descriptions of the effects and the state change that the delivery would cause.
         consequences: Vec<String>,
@@ -110,14 +110,14 @@ pub enum Fault<P: Protocol + 'static> {
     Answered {
         /// The receiver.
         receiver: Process<P>,
-        /// The answer.
+        /// The reply that is not spent.
         answer: Envelope<P::Message>,
     },
     /// The message starts an endless chain of replies.
     Endless,
     /// The receiver's own code panics.
     Panics {
-        /// The receiver, before.
+        /// The receiver before the delivery.
         receiver: Process<P>,
         /// The panic's message.
         message: String,
@@ -193,7 +193,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         (self.on_ids()).is_spent(&self.ids_of(state), message, &mut Scratch::default())
     }
 
-    /// The whole model: spent messages stay in flight.
+    /// Converts the system to the *whole model*, in which spent messages stay in flight.
     pub fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self

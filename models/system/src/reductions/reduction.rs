@@ -1,7 +1,7 @@
 //! Reports the soundness of each reduction as a property.
 //!
 //! [`System::check_forgetting`] checks the removal of spent messages after an exhaustive search.
-//! Only if that check fails is the unreduced model searched for a counterexample.
+//! If that check fails, the checker searches the unreduced model for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -23,7 +23,7 @@ use crate::model::{Application, System, SystemState};
 pub const SPENT: &str = "spent messages change nothing";
 /// The name of the property that each step of a process commutes with permutations.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
-/// The kind under which reports list both properties.
+/// The kind under which reports list `SPENT` and `INTERCHANGEABLE`.
 pub const KIND: &str = "reduction";
 
 /// A model in which messages may be forgotten.
@@ -40,7 +40,7 @@ pub trait Forgetful: Model + Sized {
     /// The unreduced model, which keeps spent messages.
     fn whole(self) -> Self;
 
-    /// The property of the unreduced model that spent messages stay spent and have no effect.
+    /// Builds the property that spent messages stay spent and have no effect in the whole model.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The names of its processes, by id.
@@ -182,7 +182,7 @@ pub(crate) fn finding<M: Model>(
     finding
 }
 
-/// The options of a search of the whole model for [`SPENT`].
+/// Copies `options`, and makes the search stop at the first violation of [`SPENT`].
 pub(crate) fn to_first_witness<'a>(options: &Options<'a>) -> Options<'a> {
     Options {
         stop_at: Some(SPENT),
@@ -207,7 +207,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
     witness.or(panic).ok_or(why)
 }
 
-/// The results on symmetry reduction.
+/// The result of checking symmetry reduction.
 #[derive(Debug)]
 pub struct Symmetry {
     /// The verdict on whether interchangeable processes take the same steps.

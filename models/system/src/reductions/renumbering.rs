@@ -1,10 +1,10 @@
-//! Quotients that identify states which differ only in their ballots or terms.
+//! Builds quotients, which equate states that differ only in their ballots or terms.
 //!
 //! * **Claim:** states with the same canonical form have the same futures, so one of them suffices.
 //! * **Condition:** such states have steps to the same classes, with the same fairness classes. The
 //!   properties must not distinguish the states either.
 //! * **Checked:** the property `same_steps` compares the steps during the search, for 1 class in 8.
-//!   It does not compare the properties.
+//!   It does not compare the values of the model's other properties.
 
 use std::collections::BTreeSet;
 use std::hash::Hash;
@@ -23,7 +23,7 @@ pub use crate::model::numbering::{Faults, Numbering, Numbers};
 use crate::model::{Application, CanonicalForm, System, SystemState};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// The quotient that identifies states with the same canonical form under `numbering`.
+/// Builds a quotient that equates states with the same canonical form under `numbering`.
 pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     mut system: System<P, A>,
     numbering: &'static dyn Numbering<P, A>,

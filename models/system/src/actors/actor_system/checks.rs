@@ -1,4 +1,4 @@
-//! The properties of a [`System`] in an [`ActorSystem`].
+//! Lifts the properties of a [`System`] to an [`ActorSystem`].
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::model::shown::OfSystem;
 use crate::model::{Application, System};
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
-    /// A system with its properties and fairness assumptions, in an `ActorModel`.
+    /// Wraps `system` in an `ActorModel`, and keeps its properties and fairness assumptions.
     ///
     /// # Panics
     ///

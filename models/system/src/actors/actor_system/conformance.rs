@@ -20,7 +20,7 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::process::Happening;
 use crate::processes::{Action, Envelope, Event, InternedProcess, Process};
 
-/// The names of the two properties.
+/// The names of the two properties that `conform` adds.
 pub(crate) const CONFORMANCE: [&str; 2] = [
     "the ActorModel takes each step of a process",
     "the ActorModel has the same transitions",
@@ -29,7 +29,7 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// One state in this many is sampled, by its contents. `checks/titles.txt` has this number too.
 const SAMPLED: u128 = 64;
 
-/// Adds the properties that compare a system with `actors`, which wraps a second copy of it.
+/// Adds the properties that compare `checked` with `actors`, which wraps a copy of the same system.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,
@@ -71,7 +71,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         state.actor_storages[at] = Some(Arc::new(process.durable.clone()));
     }
 
-    /// Whether Stateright's timers, storage and crash flag are those of this process.
+    /// Whether the timers, storage and crash flag in `state` match `process`.
     fn surrounds(&self, state: &State<P, A>, process: &Process<P>) -> bool {
         let at = process.id.index();
         state.timers_set[at] == self.timers_of(process)
@@ -79,7 +79,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Whether a step has this result in the `ActorModel`. `state` supplies the other actors.
+    /// Whether the `ActorModel` also yields `after` and `events`. `state` supplies other actors.
     fn takes(
         &self,
         mut state: State<P, A>,

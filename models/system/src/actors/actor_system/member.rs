@@ -1,4 +1,4 @@
-//! One process of a [`System`] as a Stateright actor.
+//! Runs one process of a [`System`] as a Stateright actor.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;

@@ -1,4 +1,4 @@
-//! A protocol in Stateright's `ActorModel`, bounded by an [`Environment`](crate::Environment).
+//! Runs a protocol in an `ActorModel`, bounded by an [`Environment`](crate::Environment).
 //!
 //! Each state is mirrored as a `SystemState`, so a property is written once for both frameworks.
 
@@ -73,7 +73,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Debug for History<P, A>
     }
 }
 
-/// The action of the `ActorModel` that takes this step. Changes of the environment have none.
+/// Converts `action` for the `ActorModel`. Returns `None` if the action has no counterpart there.
 fn actor_action<P: Protocol + 'static>(action: Action<P>) -> Option<ActorAction<P>> {
     let actor = |id: ProcessId| Id::from(id.index());
     Some(match action {
@@ -96,7 +96,7 @@ fn actor_action<P: Protocol + 'static>(action: Action<P>) -> Option<ActorAction<
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
-    /// The same processes, application and environment in an `ActorModel`.
+    /// Wraps the processes, application and environment of `system` in an `ActorModel`.
     ///
     /// # Panics
     ///

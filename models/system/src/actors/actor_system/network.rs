@@ -1,4 +1,4 @@
-//! The bounds on Stateright's networks, which have none of their own.
+//! Bounds Stateright's networks, which are otherwise unbounded.
 
 use quorate::protocol::Data;
 use stateright::actor::{Envelope, Id, Network};
@@ -29,7 +29,7 @@ pub fn in_flight<M: Data>(network: &Network<Sent<M>>) -> Vec<Sent<M>> {
     copies
 }
 
-/// Removes the newest copy of a message, which its sender's crash has lost.
+/// Removes the newest copy of `lost`, because its sender has crashed.
 pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
     let envelope = addressed(lost);
     match network {

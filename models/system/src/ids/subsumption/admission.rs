@@ -15,15 +15,15 @@ pub struct Declined(pub String);
 pub enum Method {
     /// The search decides the property, because a state that subsumes a witness is also a witness.
     Decided(Scope),
-    /// An opaque property that is expected to have a witness. The search can only confirm that.
+    /// An unscoped property that expects a witness. The search cannot prove that none exists.
     Witnessed,
     /// The check of symmetry, which is evaluated on a sample of the states.
     Sample,
-    /// A liveness property of a system that settles, which is searched from every tuple.
+    /// A liveness property of a system that settles. Its search starts at every tuple.
     FromTuples,
 }
 
-/// The method of each of a subject's first `count` properties.
+/// Chooses a `Method` for each of the first `count` properties of `subject`.
 ///
 /// # Errors
 ///

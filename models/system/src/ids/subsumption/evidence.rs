@@ -27,7 +27,7 @@ pub struct Evidence<'a> {
     /// The index of the property that checks symmetry.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
-    /// The properties with a witness since this was last emptied.
+    /// The properties for which a witness was found since the caller last emptied this list.
     pub witnessed: Vec<usize>,
 }
 
@@ -67,7 +67,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Evaluates the scoped properties on a state. If `parent` is given, it must already have been
-    /// evaluated with these messages.
+    /// evaluated with the same `messages`.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,

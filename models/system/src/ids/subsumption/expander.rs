@@ -1,4 +1,4 @@
-//! The successors of a tuple with its messages, on one thread.
+//! Computes the successors of a tuple and its messages. Each thread has its own `Expander`.
 
 use quorate::protocol::ProcessId;
 use quorate_checker::subsumption::{Antichains, Candidate, NO_PARENT, Number};
@@ -16,13 +16,13 @@ use crate::ids::orbits::Smallest;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Symmetry is checked in this many first states. Of the later ones, a fraction has its properties
-/// evaluated under a permutation, and a smaller fraction has its steps compared.
+/// Symmetry is checked in the first `SAMPLE_FIRST` states. After that, properties are compared in
+/// one state in `PERMUTE_EVERY`, and `Evidence::sample` runs on one state in `COMPARE_EVERY`.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state as its tuple, and the messages that are not recorded.
+/// A state, split into its tuple and its unrecorded messages.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
@@ -48,7 +48,7 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// For a tuple with one smallest permutation: its index, and the key of the canonical form.
+    /// Caches a tuple's canonicalising permutation, if unique, and the key of its canonical form.
     orbits: Cache<(usize, Key)>,
     /// Buffers that are not in use.
     spare: Vec<(Split, Vec<Action>)>,
@@ -91,7 +91,7 @@ impl<'a> Expander<'a> {
         expansion
     }
 
-    /// Evaluates the properties on these states, and finds their successors that are not subsumed.
+    /// Evaluates the properties on the states in `numbers`, and finds their unsubsumed successors.
     pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
@@ -123,7 +123,7 @@ impl<'a> Expander<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// A state of the system as a tuple and its messages.
+    /// Splits `state` into its tuple and its unrecorded messages.
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
@@ -278,7 +278,7 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // An action that only sends still changes the subsumed states that lack its messages.
+        // Even if it only sends, an action changes the subsumed states that lack its messages.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))

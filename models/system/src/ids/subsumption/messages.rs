@@ -1,4 +1,4 @@
-//! Sets of messages as unsorted lists of ids, and one thread's facts about each message.
+//! Stores sets of messages as unsorted lists of ids, and caches facts about messages per thread.
 //!
 //! The order of a list follows from the run that made it, so it does not depend on the ids.
 
@@ -55,7 +55,7 @@ pub struct Catalogue<'a> {
     cells: Vec<Vec<Cell>>,
     /// The number of known messages on each link.
     links: HashMap<(ProcessId, ProcessId), u32>,
-    /// A message is marked if it has the current stamp.
+    /// A message is marked if its entry equals `stamp`.
     marks: Vec<u64>,
     stamp: u64,
 }
@@ -171,7 +171,7 @@ impl<'a> Catalogue<'a> {
         *cell.is_past.get_or_insert_with(is_past) && system.is_spent(tuple, message, scratch)
     }
 
-    /// Writes a set under the permutation with this index, and returns its summary.
+    /// Applies permutation `at` to `messages`. Writes the result to `permuted`, and summarises it.
     #[inline]
     pub fn permute(&mut self, messages: &[Id], at: usize, permuted: &mut Vec<Id>) -> Summary {
         permuted.clear();
@@ -199,7 +199,7 @@ impl<'a> Catalogue<'a> {
         summary
     }
 
-    /// Marks these messages and no others.
+    /// Marks `messages`, and clears all other marks.
     #[inline]
     pub fn mark(&mut self, messages: &[Id]) {
         self.stamp += 1;
@@ -216,13 +216,13 @@ impl<'a> Catalogue<'a> {
         self.marks.get(id as usize) == Some(&self.stamp)
     }
 
-    /// How many of these messages are marked.
+    /// How many of `messages` are marked.
     #[inline]
     pub fn marked(&self, messages: &[Id]) -> usize {
         messages.iter().filter(|id| self.is_marked(**id)).count()
     }
 
-    /// The set of the keys of these messages.
+    /// The distinct merge keys of `messages`, sorted.
     pub fn keys(&mut self, messages: &[Id]) -> Vec<u64> {
         let mut keys: Vec<u64> = (messages.iter().filter_map(|id| self.facts(*id).key)).collect();
         keys.sort_unstable();

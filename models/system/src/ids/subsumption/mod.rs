@@ -71,7 +71,7 @@ const TRANSIENT_PER_STATE: usize = 50;
 #[derive(Default)]
 struct Expansion {
     candidates: Vec<Candidate>,
-    /// The index of a property, and the expanded state.
+    /// Pairs the index of a property with the state whose expansion found a witness.
     witnesses: Vec<(usize, Number)>,
     generated: usize,
 }
@@ -84,7 +84,7 @@ struct Search<'a> {
     catalogue: Catalogue<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
-    /// The number of visits to states after stabilisation that have messages in flight.
+    /// The number of visits to transient states: stable states that have messages in flight.
     transient: AtomicUsize,
     result: Subsumed<'a>,
 }

@@ -1,4 +1,4 @@
-//! Shares a list among threads, with a result that does not depend on their number.
+//! Divides a list among threads. The result does not depend on the number of threads.
 
 use quorate_checker::subsumption;
 

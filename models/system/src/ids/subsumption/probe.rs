@@ -37,7 +37,7 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 ///
 /// # Errors
 ///
-/// If it reads a hidden network, or panics. The full search reports a panic with its run.
+/// If `code` reads a hidden network, or panics. The full search reports a panic with its run.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

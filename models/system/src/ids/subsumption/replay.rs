@@ -7,8 +7,8 @@ use crate::ids::model::{Canonicaliser, Class, IdRun, Kind, Network, Predicate, S
 use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// An initial state, a permutation of a kept state, and the actions that lead from the one to the
-/// other. `None` if the system has no such run.
+/// Finds a run to a permutation of the stored state `number`. Returns the run's initial state,
+/// final state and actions, or `None` if the system has no such run.
 pub fn way(
     subject: &dyn Subject,
     kept: &Antichains,

@@ -7,7 +7,7 @@
 //!   [`Permute`] cannot see arithmetic on ids or their order, so the code may break this.
 //! * **Checked:** after the search, `differences` repeats each step of a process and of the
 //!   application under every permutation. During the search, [`SAME_STEPS`] compares the state
-//!   properties on all states of the first orbits, and on two states of each later one. For one
+//!   properties on whole orbits, up to `IMAGES_MAX` states, then on two states per orbit. For one
 //!   orbit in eight, it also compares the transitions.
 
 use std::sync::atomic::Ordering::Relaxed;
@@ -27,7 +27,7 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// The full search compares the properties on every image of a state, up to this total of images.
+/// `agrees_with_images` stops comparing properties after this many permuted states in total.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).
@@ -184,7 +184,7 @@ where
         }
     }
 
-    /// Another state of the same orbit, or `state` itself if there is no other.
+    /// A permuted copy of `state`, which may equal `state`.
     fn another(&self, state: &SystemState<P, A>) -> SystemState<P, A> {
         self.typed(&self.on_ids().another(&self.ids_of(state)))
     }

@@ -1,4 +1,4 @@
-//! The quiescent states that a timeout leads to, in every order of the deliveries and flushes.
+//! Finds the quiescent states that follow a timeout, under every order of deliveries and flushes.
 
 use foldhash::HashMap;
 use itertools::Itertools;
@@ -15,14 +15,14 @@ use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
 const DELIVERIES_MAX: usize = 500;
-/// If the cache of ends has more states than this, it is cleared before the next exchange.
+/// If `Deliveries::ends` caches more states than this, it is cleared before the next exchange.
 const REMEMBERED_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
 /// Actions that lead to no quiescent state.
 pub struct Endless {
     pub actions: Vec<Action>,
-    /// The number of actions before the cycle, if they have one.
+    /// The number of actions before the cycle, if `actions` has a cycle.
     pub cycle: Option<usize>,
 }
 
@@ -142,7 +142,7 @@ impl<'a> Deliveries<'a> {
     }
 
     /// The quiescent states that `next` leads to, in an order that does not depend on ids. `next`
-    /// is the result of `action` in a quiescent state with these `marks`.
+    /// is the result of taking `action` in a quiescent state whose marks are `marks`.
     pub fn ends(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -179,7 +179,7 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Steps only the participants (`inside`), so the result is reusable for any state of the rest.
+    /// Steps only the participants (`inside`), so the result is independent of other processes.
     ///
     /// * A non-participant receives its messages last. This valid order represents all orders if
     ///   the process sends nothing, and its messages are identical or do not change it.

@@ -69,7 +69,7 @@ pub struct Goals<'a> {
 }
 
 impl<'a> Goals<'a> {
-    /// The liveness properties among the first `count`.
+    /// Collects the liveness properties among the first `count` properties of `subject`.
     pub fn new(subject: &'a dyn Subject, count: usize) -> Result<Self, Declined> {
         let mut this = Self {
             subject,
@@ -115,7 +115,7 @@ impl<'a> Goals<'a> {
         Ok(this)
     }
 
-    /// The number of bits.
+    /// The number of goal bits, one for each case of each property.
     pub fn count(&self) -> usize {
         self.goals.len()
     }

@@ -1,4 +1,4 @@
-//! The quiescent states after stabilisation, and the exchanges between them.
+//! Builds the graph of the quiescent states after stabilisation and the exchanges between them.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -45,7 +45,7 @@ pub struct Graph {
     places: HashMap<Place, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
-    /// For each violated invariant, the first state that violates it or whose exchange does.
+    /// Maps each violated invariant to the first node whose state or exchange violates it.
     pub violations: BTreeMap<usize, Node>,
 }
 
@@ -64,7 +64,7 @@ impl Graph {
         &self.edges[self.vertices[node as usize].edges.clone()]
     }
 
-    /// The quiescent states from a start to this one.
+    /// The path of quiescent states from a start state to `node`.
     pub fn way_to(&self, node: Node) -> Vec<Node> {
         let back = std::iter::successors(Some(node), |it| self.vertices[*it as usize].parent);
         let mut way: Vec<Node> = back.collect();
@@ -72,7 +72,7 @@ impl Graph {
         way
     }
 
-    /// The node of a place, which is added if it is new.
+    /// Returns the node of `place`, and adds a node if `place` is new.
     pub fn node(&mut self, place: Place, parent: Option<Node>) -> Node {
         *self.places.entry(place).or_insert_with(|| {
             let node = self.vertices.len() as Node;

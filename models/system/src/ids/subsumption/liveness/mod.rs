@@ -1,10 +1,10 @@
-//! Liveness from every tuple, for a system that [settles](crate::ids::settling).
+//! Checks liveness of a system that [settles](crate::ids::settling), starting at every tuple.
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `goals` | evaluates the properties |
 //! | `runner`, `deliveries`, `turns` | find start states, and exchanges between quiescent states |
-//! | `graph` | collects them, on all threads, for [`SynchronousSearch`] |
+//! | `graph` | collects the states and exchanges, on all threads, for [`SynchronousSearch`] |
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
@@ -48,7 +48,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// The numbers of timeouts and of deliveries to show of a run that never repeats a state.
+/// How many timeouts and how many deliveries a report shows if a run never repeats a state.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -56,7 +56,7 @@ const UNREPEATED: &str =
 const UNFAIR: &str = "After stabilisation, some deliveries can repeat while another message is delayed. \
     A search from tuples needs deliveries that end in every order.";
 
-/// The result for one property. A run is missing if no run confirms it, as may happen with merging.
+/// The result for one property. Its run is `None` if the replay fails, as may happen with merging.
 #[derive(Clone)]
 pub enum Finding {
     /// The wait is `None` if the goal is never due.
@@ -67,7 +67,7 @@ pub enum Finding {
     Violated(Option<IdRun>),
     /// After stabilisation, deliveries never end.
     Endless(IdRun),
-    /// A condition of the method fails, for this reason.
+    /// A precondition of the search does not hold. The string gives the reason.
     Refused(String, Option<IdRun>),
 }
 
@@ -85,11 +85,11 @@ pub struct Liveness<'a> {
     /// The longest wait for each goal bit, including the waits found before symmetry was dropped.
     waits: Vec<Option<Wait>>,
     seen: Seen,
-    /// By position in [`Goals::properties`].
+    /// The finding for each entry of [`Goals::properties`].
     findings: Vec<Option<Finding>>,
     /// The invariants violated after stabilisation, by index, each with a confirming run if any.
     pub violations: BTreeMap<usize, Option<IdRun>>,
-    /// The indexes of the invariants that were evaluated from every tuple.
+    /// The indexes of the invariants that were evaluated on the runs from all tuples.
     pub evaluated: Vec<usize>,
 }
 
@@ -106,7 +106,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// A search for the liveness properties among the first `count`. `None` if there is none.
+    /// Prepares a search, or returns `None` if the first `count` properties include no liveness.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -313,7 +313,7 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Checks the side conditions after liveness was searched from every tuple. Afterwards, every
+    /// Checks the side conditions once the search has covered every tuple. Afterwards, every
     /// property has a finding.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
@@ -343,14 +343,14 @@ impl<'a> Liveness<'a> {
         Ok(())
     }
 
-    /// Gives this reason for each property that has no finding.
+    /// Records a refusal with the reason `why` for each property that has no finding.
     pub fn refuse_open(&mut self, why: &str) {
         for finding in &mut self.findings {
             finding.get_or_insert_with(|| Finding::Refused(why.to_owned(), None));
         }
     }
 
-    /// Explains why the network may never drain after stabilisation, if so. Steps in the tables
+    /// Returns a reason if the network may never drain after stabilisation. Steps in the tables
     /// that do not come from stored states make this check less precise.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;

@@ -17,7 +17,7 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 /// How often a replay may repeat a cycle. A view that the search ignored may change at first.
 const TURNS_MAX: usize = 8;
 
-/// The most states of one exchange in which a replay looks for a violation.
+/// The maximum number of states that a replay searches for a violation within one exchange.
 const LEAP_STATES_MAX: usize = 1 << 20;
 
 /// A run under construction.
@@ -110,7 +110,7 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Appends an exchange to `target`, of class `wanted` if given. Keeps `bit` due if possible.
+    /// Appends an exchange that reaches `target` and matches `wanted`. Keeps `bit` due if possible.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -207,7 +207,7 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the steps that change only data that the search ignores, as fairness requires.
+    /// Takes the steps that affect only data cleared by `Goals::forget`, as fairness requires.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);

@@ -43,7 +43,7 @@ struct Steps<'a> {
     started: Cache<()>,
 }
 
-/// The class of a timeout or a request.
+/// The fairness class of a timeout or a request.
 pub fn class(action: Action, is_campaign: bool) -> Class {
     let (kind, process, id) = match action {
         Action::Timeout(process, timer) => (u8::from(is_campaign), process, timer),
@@ -57,7 +57,7 @@ pub fn class(action: Action, is_campaign: bool) -> Class {
     }
 }
 
-/// The actions that stabilise a state while these processes stay down.
+/// The actions that stabilise `state` while exactly the processes in `down` stay down.
 pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> Option<Vec<Action>> {
     let already = system.down(state);
     let crashes = down.without(already).iter().map(|id| system.crash(id));

@@ -1,4 +1,4 @@
-//! A symmetric form of "campaigns take turns".
+//! Makes processes campaign in turn, without breaking symmetry.
 //!
 //! [`crate::ids::time`] goes round the processes by id, and passes over those that cannot campaign.
 //! A [`Round`] forgets the order. It allows every run that any order of the ids allows.
@@ -14,7 +14,7 @@ pub struct Round {
 }
 
 impl Round {
-    /// The possible rounds after a campaign of `process`. There is none if it must wait.
+    /// The possible rounds after `process` campaigns. The list is empty if `process` must wait.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();
