@@ -8,8 +8,8 @@ use stateright::{Model, Path, Property as TheirProperty};
 
 use crate::properties::{Condition, Property};
 
-/// The maximum number of state properties for Stateright. It takes no closures, so each property
-/// needs its own function.
+/// The maximum number of state properties. Stateright takes no closures, so each property needs its
+/// own function.
 pub const PROPERTIES_MAX: usize = 32;
 
 /// The name of the extra property that keeps Stateright from stopping early.
@@ -83,7 +83,6 @@ impl<M: Model> AsStateright<M> {
         }
     }
 
-    /// Evaluates the property with index `NUMBER` in a state.
     fn holds<const NUMBER: usize>(&self, state: &M::State) -> bool {
         match &self.claims[NUMBER].condition {
             Condition::Always(is_true) | Condition::Sometimes(is_true) => {

@@ -1,4 +1,4 @@
-//! The limits on memory that Linux enforces, by failing an allocation or by killing the process.
+//! Detects the memory limits that Linux enforces by failing an allocation or killing the process.
 
 use std::fmt;
 use std::path::Path;

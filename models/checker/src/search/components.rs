@@ -1,4 +1,4 @@
-//! Strongly connected components, and which of them are fair.
+//! Finds strongly connected components, and decides which of them are fair.
 //!
 //! Every state has an implicit stuttering step, so a single state is also a component. A component
 //! is *fair* if a run that visits all of it infinitely often meets every fairness assumption. Each
@@ -23,7 +23,7 @@ pub struct FairStates {
 }
 
 /// Finds the fair components within `inside`. If `must` is given, only the components that
-/// intersect it count.
+/// intersect `must` count.
 pub fn fair_states(
     graph: &Graph,
     strengths: &[Strength],
@@ -84,7 +84,7 @@ pub fn fair_states(
     found
 }
 
-/// The component of a state among the states `inside`.
+/// Returns the component that contains `state`, in the subgraph of the states in `inside`.
 pub fn component_of(graph: &Graph, inside: &BitSet, state: Number) -> BitSet {
     let mut members = BitSet::new(graph.states());
     Search::new(graph).run(inside, std::iter::once(state), |component| {
@@ -145,7 +145,6 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Marks a state as unvisited.
     fn forget(&mut self, state: Number) {
         self.indices.set(state as usize, 0);
     }

@@ -13,7 +13,7 @@ use super::fingerprint::{Fingerprint, fingerprint};
 
 const SHARD_BITS: u32 = 6;
 
-/// A copy of each value, under a fingerprint that no other value has.
+/// Stores a copy of each value, keyed by a fingerprint that no other value has.
 pub struct Distinct<T> {
     shards: Vec<Mutex<HashMap<Fingerprint, T>>>,
     bits: FingerprintBits,
@@ -27,7 +27,7 @@ pub struct Identity {
     pub rank: usize,
 }
 
-/// Ignores poisoning, for data that a panic in a model's code leaves intact.
+/// Locks `mutex` and ignores poisoning. The data must stay intact if the model's code panics.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -38,8 +38,8 @@ impl<T: Clone + PartialEq> Distinct<T> {
         Self { shards, bits }
     }
 
-    /// The first value with a hash keeps it as its fingerprint. Each later one gets the next free
-    /// fingerprint of a sequence. Equal values must have equal hashes.
+    /// The first value with a given hash gets that hash as its fingerprint. Each later value gets
+    /// the next free fingerprint of a sequence. Equal values must have equal hashes.
     pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
         let (mut key, mut rank) = (hash, 0);
         let is_new = loop {

@@ -190,7 +190,6 @@ impl ErasedModel {
         Self(model)
     }
 
-    /// Downcasts the model.
     fn revealed<M: Checkable>(&self) -> &M {
         let model: &dyn Any = &*self.0;
         model.downcast_ref().expect("claims stay with their model")

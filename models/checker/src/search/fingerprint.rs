@@ -1,4 +1,4 @@
-//! Fingerprints of states.
+//! Computes the fingerprints of states.
 
 use std::hash::{BuildHasher, Hash};
 

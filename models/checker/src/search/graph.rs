@@ -1,4 +1,4 @@
-//! The state graph for liveness checks. Each step takes 8 bytes.
+//! Stores the state graph for liveness checks. Each step takes 8 bytes.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -25,7 +25,7 @@ pub const STEPS_MAX: usize = WITHOUT_STEPS as usize;
 pub struct Step {
     /// The successor state.
     pub target: Number,
-    /// The class of its action.
+    /// The fairness class of the step's action.
     pub class: Class,
 }
 
@@ -121,14 +121,14 @@ impl Graph {
         (step, (class & IS_LAST == 0).then_some(at + 1))
     }
 
-    /// Starts to load the steps of a state into the cache.
+    /// Prefetches the steps of `state` into the CPU cache.
     pub fn prefetch_steps(&self, state: Number) {
         if let Some(first) = self.first_step(state) {
             self.steps.prefetch(first as usize);
         }
     }
 
-    /// Starts to load the index of a state's first step into the cache.
+    /// Prefetches the index of the first step of `state` into the CPU cache.
     pub fn prefetch_state(&self, state: Number) {
         self.first_steps.prefetch(state as usize);
     }
@@ -159,7 +159,7 @@ impl Graph {
 #[derive(Debug, Default)]
 pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 
-/// The numbers of the classes that one worker has met. The worker looks one up at each step.
+/// One worker's cache of class numbers. The worker looks up a class at each step.
 pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
 
 impl Classes {

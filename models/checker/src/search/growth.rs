@@ -7,10 +7,11 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of the verdict that carries the run from a search to its report. No report lists it.
+/// The name of the internal verdict that passes the growing run to the report. Reports do not list
+/// this verdict.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
-/// A smaller search is not worth interrupting.
+/// A search that has generated fewer states than this is not worth interrupting.
 const GENERATED_MIN: usize = 100_000;
 /// The frontier is first measured at this depth, and then whenever the depth has doubled.
 const FIRST_DEPTH: usize = 128;
@@ -32,7 +33,7 @@ impl Growth {
     /// probably infinite.
     pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
 
-    /// Whether a witness of the property with this name ends a search for all properties.
+    /// Whether a witness of `property` ends the whole search.
     pub fn ends_search(settings: &Settings<'_>, property: &str) -> bool {
         property == Self::WITHIN_LIMITS && settings.options.stop_at.is_none()
     }
@@ -59,7 +60,7 @@ impl Growth {
             && before.is_some_and(|it| (it / 2..=it * FACTOR_MAX).contains(&progress.frontier))
     }
 
-    /// The verdict that a search adds after all others when it stops for this reason.
+    /// The verdict that a search adds after all others when it stops because of growth.
     pub fn verdict<M: Model>(run: Option<Run<M>>) -> Verdict<M> {
         let property = Property::holds(BOUNDED, Condition::always(|_, _| true));
         Verdict {

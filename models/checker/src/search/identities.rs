@@ -15,7 +15,7 @@ use super::{FingerprintBits, Settings};
 const FIRST_STATES: usize = 1 << 14;
 /// [`Comparison::WhileMemoryLasts`] uses the memory limit divided by this.
 const MEMORY_DIVISOR: usize = 4;
-/// More states with one hash suggest that `Hash` omits a field.
+/// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
 /// Selects the states to compare with `==`. Except with `Never`, all states are compared if the
@@ -34,7 +34,7 @@ pub struct Identities<S> {
     comparison: Comparison,
     count: AtomicUsize,
     memory: MemoryLimit,
-    /// Unset while states are compared, and no two have collided.
+    /// Stays unset as long as the search compares states and has found no hash collision.
     trusts_hash: OnceLock<bool>,
     warning: Once,
 }

@@ -1,4 +1,4 @@
-//! The limits on the searches that the Explorer starts.
+//! Defines the limits on the searches that the Explorer starts.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::Options;
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     pub threads: usize,
-    /// In bytes.
+    /// The memory limit in bytes.
     pub memory_max: usize,
     pub has_memory_flag: bool,
     pub time_max: Option<Duration>,

@@ -19,12 +19,12 @@ use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 use crate::properties::Strength;
 
-/// How many states are visited together when a region is computed.
+/// How many states `Space::region` visits together.
 const BATCH: usize = 32;
 
 /// The reachable states, numbered level by level, and their steps.
 pub struct Space<'a> {
-    /// The steps.
+    /// The steps between the states.
     pub graph: &'a Graph,
     /// The number of the first state of each level.
     pub levels: &'a [usize],
@@ -279,8 +279,8 @@ impl Space<'_> {
         cycle
     }
 
-    /// The shortest walk within a component to a wanted state or through a wanted step. The
-    /// predicate is called for each state with no step, and then with each of its steps.
+    /// Returns the shortest walk within `members` to a wanted state or through a wanted step. For
+    /// each state, `is_wanted` is called first with `None`, and then with each outgoing step.
     fn walk(
         &self,
         start: Number,

@@ -1,4 +1,4 @@
-//! The memory limit of a search.
+//! Enforces the memory limit of a search.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
@@ -48,7 +48,7 @@ impl MemoryLimit {
         grown > self.bytes_max || Ceilings::of_process().is_near(resident, mapped, grown)
     }
 
-    /// The operating system's limit, in words, if it stops a search before `bytes_max` does.
+    /// Describes the operating system's limit, if that limit stops a search before `bytes_max`.
     pub fn of_system(bytes_max: usize) -> Option<String> {
         let lowest = Ceilings::of_process().lowest();
         (lowest.filter(|ceiling| ceiling.usable() < bytes_max)).map(|it| it.to_string())
@@ -59,7 +59,7 @@ impl MemoryLimit {
         Ceilings::of_process().address_space()
     }
 
-    /// A share of `bytes_max`, or of the operating system's limit if that is lower.
+    /// Returns the lower of `bytes_max` and the usable system limit, divided by `divisor`.
     pub(crate) fn share(bytes_max: usize, divisor: usize) -> usize {
         let lowest = Ceilings::of_process().lowest();
         bytes_max.min(lowest.map_or(usize::MAX, |ceiling| ceiling.usable())) / divisor

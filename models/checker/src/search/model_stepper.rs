@@ -1,4 +1,4 @@
-//! The search of any model, through its `stateright::Model` methods.
+//! Searches any model through its `stateright::Model` methods.
 
 use std::hash::Hash;
 
@@ -22,8 +22,8 @@ pub type Representative<S> = fn(&S) -> S;
 /// stops the search or the model panics. The run to a panic may vary, but its length does not.
 ///
 /// The states of an `ActorModel` are compared with `==`. So are the first 16,384 states of any
-/// other model, and all of them if two of those differ but hash alike. Otherwise `Hash` is trusted.
-/// If states hash alike, the choice among counterexamples may depend on the threads.
+/// other model. If two of those differ but hash alike, all later states are compared too. Otherwise
+/// `Hash` is trusted. If states hash alike, the choice among counterexamples may depend on timing.
 ///
 /// # Panics
 ///
@@ -57,7 +57,7 @@ where
 {
     let mut settings = settings.clone();
     if representative.is_some() {
-        // Otherwise the first state of a class, and so the counts, would depend on timing.
+        // With more threads, timing would decide each class's first state, and thus the counts.
         settings.options.threads = 1;
         // The stepper omits the successors whose class it has seen.
         settings.names_nondeterminism = false;
@@ -76,7 +76,7 @@ where
     explore_with(model, properties, fairness, &settings, &stepper)
 }
 
-/// A function for representatives, and its results so far.
+/// The function that maps a state to its representative, and the representatives seen so far.
 type Symmetry<S> = (Representative<S>, Distinct<S>);
 
 struct ModelStepper<'a, M: Model> {
@@ -91,7 +91,8 @@ struct ModelStepper<'a, M: Model> {
 }
 
 impl<M: Model<State: Clone + Hash + PartialEq>> ModelStepper<'_, M> {
-    /// Records the class of a state. Always true without symmetry.
+    /// Records the class of `state`, and returns whether the class is new. Without symmetry, the
+    /// result is always `true`.
     fn is_first_of_class(&self, state: &M::State) -> bool {
         self.symmetry
             .as_ref()

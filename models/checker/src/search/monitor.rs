@@ -1,4 +1,4 @@
-//! The limits of one search, and its reports of progress.
+//! Checks the limits of one search, and reports the search's progress.
 
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
@@ -12,7 +12,7 @@ use crate::properties::{End, Progress};
 /// How often progress is reported.
 pub(crate) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
-/// Measures a search against its settings.
+/// Checks a search against the limits in its settings.
 #[derive(Debug)]
 pub struct Monitor<'a> {
     pub(crate) settings: &'a Settings<'a>,
@@ -30,7 +30,7 @@ struct Status {
 }
 
 impl<'a> Monitor<'a> {
-    /// Starts to measure.
+    /// Starts to measure the time and the memory of a search.
     pub fn start(settings: &'a Settings<'a>) -> Self {
         Self {
             settings,

@@ -1,4 +1,4 @@
-//! The released options of a search.
+//! Defines the search options that are part of the released API.
 
 use std::fmt::{self, Debug};
 use std::sync::atomic::AtomicBool;
@@ -16,7 +16,7 @@ pub struct Options<'a> {
     pub memory_max: usize,
     /// How long the search may take.
     pub time_max: Option<Duration>,
-    /// Stops the search when it becomes true.
+    /// The search stops when this flag becomes true.
     pub interrupt: Option<&'a AtomicBool>,
     /// The width of a state's fingerprint.
     pub fingerprint_bits: FingerprintBits,

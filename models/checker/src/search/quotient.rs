@@ -1,4 +1,4 @@
-//! The quotient of a model: its states up to renaming.
+//! Builds the quotient of a model, in which states that differ only by renaming are equal.
 //!
 //! Ballots and terms only grow, so repeated elections never return to a state, and a search for
 //! cycles cannot decide liveness. However, protocols only compare and increment these numbers. A
@@ -158,7 +158,7 @@ impl<M: Comparable> Quotient<M> {
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
 
-    /// For each property, whether this state is an example or a counterexample of it.
+    /// For each property in `claims`, whether `state` is an example or a counterexample.
     fn shown_by(&self, state: &M::State, claims: &[Property<Self>]) -> Vec<bool> {
         let class = Representative {
             state: state.clone(),
@@ -187,8 +187,8 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Compares the canonical form of a class with a second member, which `other` derives from it.
-    /// Both must agree on the state properties in `claims`.
+    /// Compares the canonical form of a class with a second member, which `other` derives from the
+    /// canonical form. Both states must agree on the state properties in `claims`.
     ///
     /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
     /// for the second member and for the representative that the search expands.

@@ -37,7 +37,7 @@ impl<T: Copy> Segmented<T> {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)]
     }
 
-    /// Starts to load the item at an index into the cache.
+    /// Prefetches the item at index `at` into the CPU cache.
     pub fn prefetch(&self, at: usize) {
         prefetch_index::prefetch_index(&self.segments[at >> SEGMENT_BITS], at & (SEGMENT - 1));
     }

@@ -1,4 +1,4 @@
-//! The extensible settings of a search.
+//! Defines the extensible settings of a search.
 
 use std::fmt::{self, Debug};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -29,7 +29,7 @@ pub enum Search {
     Merging,
 }
 
-/// All settings of a search: the [`Options`], and those added since.
+/// All settings of a search: the [`Options`], and the settings added after `Options` was released.
 ///
 /// `Options` cannot gain fields, because programs construct it with struct literals. A new search
 /// option is a field of this struct, with a default.
@@ -58,7 +58,7 @@ pub struct Settings<'a> {
     /// is 0.
     pub first_seed: u64,
     /// Receives the number of random walks that were taken. If a walk ends the simulation by
-    /// finding a violation, it is the last of these.
+    /// finding a violation, that walk is the last to be counted.
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states that the search for a mutant visited.
     pub mutant_states: Option<&'a AtomicUsize>,
@@ -72,8 +72,8 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// A search with more states than this stops as it does at the memory limit.
     pub(crate) states_max: usize,
-    /// Set when a search exceeds `states_max`. Its report may count fewer states, because it omits
-    /// those after stabilisation.
+    /// Set when a search exceeds `states_max`. The report may show a lower count, because it omits
+    /// the states after stabilisation.
     pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
     /// States that are this many steps from the start are not expanded. The search then ends at a
     /// boundary, with states in its frontier.
@@ -88,7 +88,7 @@ pub struct Settings<'a> {
     /// Whether random walks treat an action without a next state as a stuttering step, and check
     /// the step properties on it.
     pub(crate) judges_stuttering: bool,
-    /// Whether the user has chosen the memory limit, which then overrides that of a builder.
+    /// Whether the user has chosen the memory limit, which then overrides a builder's limit.
     pub(crate) has_memory_flag: bool,
     /// Receives the name of a violated safety property, and whether the property was expected to
     /// hold. One check may report a property several times.
@@ -167,7 +167,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Reports a search for a mutant to [`mutant_states`](Self::mutant_states).
+    /// Stores the state count of `exploration` in [`mutant_states`](Self::mutant_states).
     #[doc(hidden)]
     pub fn counted<M: Model>(&self, exploration: Exploration<M>) -> Exploration<M> {
         if let Some(states) = self.mutant_states {
@@ -178,7 +178,7 @@ impl<'a> Settings<'a> {
 }
 
 impl<'a> From<Options<'a>> for Settings<'a> {
-    /// Every other setting has its default.
+    /// Uses `options`, and gives every other setting its default.
     fn from(options: Options<'a>) -> Self {
         Self {
             options,

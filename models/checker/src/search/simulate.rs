@@ -1,4 +1,4 @@
-//! Random walks through a model that is too large for an exhaustive search.
+//! Takes random walks through a model that is too large for an exhaustive search.
 //!
 //! A walk starts in an initial state, and takes random steps to states that it has not visited. At
 //! a dead end, it branches from one of its earlier states. Restarting instead would spend most
@@ -56,7 +56,7 @@ where
     simulate_with(model, properties, walks, &options.clone().into())
 }
 
-/// [`simulate`], with all settings.
+/// Like [`simulate`], but takes `Settings` instead of `Options`.
 #[doc(hidden)]
 pub fn simulate_with<M>(
     model: &M,
@@ -114,7 +114,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Calls `work` on each thread, with `true` on the first. Returns any limit that stopped a thread.
+/// Calls `work(true)` on the current thread and `work(false)` on the other threads. Returns any
+/// limit that stopped a thread.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -142,7 +143,7 @@ struct Walk<M: Model> {
     is_last: bool,
 }
 
-/// A state of a walk, from which it may branch off.
+/// A state from which a walk may branch off.
 struct Fork<M: Model> {
     state: M::State,
     untried: Vec<M::Action>,
@@ -155,7 +156,6 @@ struct Branches<M: Model> {
     random: Rng,
     /// The seed of the current branch's preferences.
     preferences: u64,
-    /// The fingerprints of the states.
     visited: HashSet<u64>,
     /// Each step, with the index of its predecessor.
     steps: Vec<(Option<usize>, M::Action)>,
@@ -163,7 +163,7 @@ struct Branches<M: Model> {
 }
 
 impl<M: Model<Action: Clone>> Branches<M> {
-    /// Takes the walk back to one of its forks, if one is left.
+    /// Takes `walk` back to a random fork. Returns `None` if no fork is left.
     fn branch_off(&mut self, walk: &mut Walk<M>) -> Option<Fork<M>> {
         let fork = self.random.choice(0..self.forks.len())?;
         let fork = self.forks.swap_remove(fork);
@@ -182,14 +182,14 @@ fn fingerprint(state: &impl Hash) -> u64 {
 /// The first walk that is a witness of a property.
 type Shown<M> = Mutex<Option<Walk<M>>>;
 
-/// A walk that ended with a panic, and its message.
+/// A walk that ended with a panic, and the panic message.
 type Caught<M> = (Option<Walk<M>>, String);
 
 struct Simulation<'a, M: Model> {
     model: &'a M,
     properties: &'a [Property<M>],
     walks: Walks,
-    /// All other seeds here are offsets from this one.
+    /// All other seeds in this struct are offsets from `first_seed`.
     first_seed: u64,
     judges_stuttering: bool,
     options: &'a Options<'a>,
@@ -438,7 +438,6 @@ where
         }
     }
 
-    /// The panic at the end of a walk.
     fn panic(&self, walk: Option<Walk<M>>, message: String) -> Panic<M> {
         let mut action = None;
         let run = walk.map(|mut walk| {
@@ -482,7 +481,7 @@ where
                 }
                 let rest = (at + part).min(walk.actions.len());
                 let fewer = [&walk.actions[..at], &walk.actions[rest..]].concat();
-                // The shorter run may reach a new state where the model panics. Reject it then.
+                // Reject the shorter run if it reaches a state in which the model panics.
                 let shows = AssertUnwindSafe(|| self.shows(property, &walk.initial, &fewer));
                 match catch_unwind(shows).unwrap_or(None) {
                     Some(run) => {
@@ -516,7 +515,8 @@ where
         is_shown.then_some(run)
     }
 
-    /// Replays the enabled actions until the predicate accepts a step. Returns whether it did.
+    /// Replays the enabled actions until `is_last` accepts a step. Returns the run, and whether a
+    /// step was accepted.
     fn replay(
         &self,
         initial: &M::State,

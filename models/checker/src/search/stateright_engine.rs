@@ -24,9 +24,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// One of Stateright's search algorithms.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum StaterightSearch {
-    /// `spawn_bfs`.
+    /// Uses Stateright's `spawn_bfs`.
     BreadthFirst,
-    /// `spawn_dfs`.
+    /// Uses Stateright's `spawn_dfs`.
     DepthFirst,
 }
 

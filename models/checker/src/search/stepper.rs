@@ -1,4 +1,4 @@
-//! The interface between the search and the code that steps a model.
+//! Defines the interface between the search and the code that steps a model.
 //!
 //! [`explore`](crate::explore()) steps any model through [`stateright::Model`]. The package
 //! `quorate-system` has a faster [`Stepper`] for its own models. This module exists for that
@@ -25,7 +25,7 @@ pub trait Stepper<M: Model>: Send {
     /// The unit in which states are stored.
     type Word: Send;
 
-    /// Whether [`Stepper::expand`] leaves the model's boundary to [`Stepper::is_within_boundary`].
+    /// Whether [`Stepper::expand`] defers the boundary check to [`Stepper::is_within_boundary`].
     const DEFERS_BOUNDARY: bool = false;
 
     /// Whether a candidate that was never visited is within the boundary.
@@ -51,11 +51,11 @@ pub trait Stepper<M: Model>: Send {
     /// Makes a state a candidate, and returns the candidate's number.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Adds the indexes of the planes that contain a state. The planes are the same in each call.
+    /// Adds the index of each plane that contains `state` to `containing`. `planes` never changes.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
-    /// Whether liveness needs the steps from a state. If not, no trigger may be true in the state,
-    /// or in one that leads to it.
+    /// Whether the liveness check needs the steps from a state. If this returns `false`, every
+    /// trigger must be false in that state and in all states that lead to it.
     fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
         true
     }
@@ -63,7 +63,7 @@ pub trait Stepper<M: Model>: Send {
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
 
-    /// Appends a new state to `frontier`, and adds the properties of which it is a witness.
+    /// Appends `candidate` to `frontier`, and adds the properties that it witnesses to `witnessed`.
     fn keep(
         &mut self,
         candidate: usize,
@@ -139,7 +139,7 @@ pub(crate) struct Successor {
     /// `None` if the state is outside the model's boundary.
     pub candidate: Option<u32>,
     pub class: Class,
-    /// How many actions of the parent were begun, this one included.
+    /// How many actions of the parent were begun, including the action of this step.
     pub begun: u32,
 }
 
@@ -177,7 +177,7 @@ impl<'a> Successors<'a> {
         fingerprint(state, self.bits)
     }
 
-    /// Notes that the next action begins, so that a panic can name it.
+    /// Notes that the next action begins, so that a panic can be traced to that action.
     #[inline]
     pub fn begin_action(&mut self) {
         self.begun += 1;

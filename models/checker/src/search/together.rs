@@ -1,4 +1,4 @@
-//! The search for one run in which several features all occur.
+//! Searches for one run in which several features all occur.
 //!
 //! A state does not record which features a run has used, because that would enlarge the exhaustive
 //! search. This search therefore pairs each state with the signs (evidence of features) seen so
@@ -37,7 +37,7 @@ impl Sign {
 /// A bit for each sign of a step, or `None` to skip the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
-/// Whether some run shows all of `count` signs, or `None` if `states_max` states do not decide it.
+/// Whether some run shows all `count` signs. Returns `None` if undecided after `states_max` states.
 pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     model: &M,
     count: usize,

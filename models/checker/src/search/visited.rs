@@ -1,4 +1,4 @@
-//! The states that a search has visited: a fingerprint and a number for each.
+//! Stores a fingerprint and a number for each state that a search has visited.
 //!
 //! States are numbered level by level, and by fingerprint within a level, so that numbers do not
 //! depend on threads. While a level is being generated, its new states have provisional numbers.
@@ -19,7 +19,7 @@ trait Stored: Copy + Eq + Ord + Send + Sync {
 
     /// The part of a fingerprint that a table stores.
     fn of(fingerprint: Fingerprint) -> Self;
-    /// Its upper 64 bits.
+    /// The upper 64 bits of the fingerprint.
     fn upper(self) -> u64;
     fn read(words: &Self::Words) -> Self;
     fn write(self, words: &Self::Words);
@@ -74,7 +74,7 @@ const SHARDS: usize = 1 << SHARD_BITS;
 const LOAD_MAX: f64 = 0.85;
 /// The growth factor. It is small, because empty slots count against the memory limit.
 const GROWTH: f64 = 1.2;
-/// Growing blocks all threads, so every shard with at most `1 / FREE_PART` free grows together.
+/// Growing blocks all threads, so all shards that are at most `1 / FREE_PART` free grow at once.
 const FREE_PART: usize = 32;
 const CAPACITY_MIN: usize = 8;
 
@@ -107,7 +107,7 @@ impl<F: Stored> Entry<F> {
     }
 }
 
-/// The table for one range of fingerprints. Sharding reduces contention, and the extra memory
+/// The table for one range of fingerprints. Sharding reduces both contention and the extra memory
 /// needed during growth. Slots are in fingerprint order, and collisions use linear probing.
 struct Shard<F: Stored> {
     entries: Vec<Entry<F>>,
@@ -172,7 +172,7 @@ impl<F: Stored> Shard<F> {
         let (mut at, mut number) = found.ok_or(Full)?;
         if number == VACANT {
             let mut filling = self.filling();
-            // Another thread may have filled the slot before this one took the lock.
+            // Another thread may have filled the slot before this thread took the lock.
             (at, number) = self.find(fingerprint, at).ok_or(Full)?;
             if number == VACANT {
                 if filling.len == self.room {
@@ -200,7 +200,6 @@ impl<F: Stored> Shard<F> {
         })
     }
 
-    /// The remaining capacity, in entries.
     fn free(&self) -> usize {
         self.room - self.filling().len
     }
@@ -363,7 +362,7 @@ impl Visited {
         })
     }
 
-    /// The number of a visited state, when its level has been settled.
+    /// Returns the number of a visited state. The state's level must have been settled.
     pub fn number(&self, fingerprint: Fingerprint) -> Option<Number> {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
@@ -385,7 +384,7 @@ impl Visited {
 }
 
 impl Visitor<'_> {
-    /// Starts to load the slot of a fingerprint into the cache.
+    /// Prefetches the slot of `fingerprint` into the CPU cache.
     #[inline]
     pub fn prefetch(&self, fingerprint: Fingerprint) {
         of_either!(&self.0, stored: fingerprint, |visitor| visitor.prefetch(stored));

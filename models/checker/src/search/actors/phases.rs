@@ -24,7 +24,7 @@ use crate::search::synchronous::Mask;
 /// number the factor is [`LATER_FACTOR`], because a large batch benefits from sorting.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
-/// The most states or tuples between two checks whether the search is over.
+/// The most states or tuples to process before checking again whether the search is over.
 const CHUNK: usize = 1024;
 
 const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \
@@ -171,7 +171,7 @@ impl Phases<'_, '_> {
             return Ok(None);
         }
         if batch.len() > CHUNK {
-            // Tuples with the same disks soon reach the same states, which are then still cached.
+            // Tuples with equal storage soon reach the same states, so sorting improves cache hits.
             let (model, mut hashes) = (&steps.cache.model, Vec::new());
             batch.sort_by_cached_key(|id| {
                 let tuple = search.tuples.get(*id as TupleId);
@@ -204,7 +204,7 @@ impl Phases<'_, '_> {
         Ok(None)
     }
 
-    /// Reports new witnesses, and returns the reason to stop before the search is exhausted.
+    /// Reports new witnesses. Returns the reason to stop the search early, if there is one.
     fn end(&mut self) -> Result<Option<End>, Declined> {
         self.prefix.steps.cache.group.check()?;
         let new = (self.prefix.witnessed | self.stable.witnessed(self.plan)) & !self.witnessed;

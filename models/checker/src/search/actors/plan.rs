@@ -148,7 +148,8 @@ fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) ->
     all
 }
 
-/// Describes the liveness property with this index. The index after the last has no goal or client.
+/// Describes the liveness property at index `property`. An index past the last property gives a
+/// `Goal` with nothing to reach and no client.
 fn goal<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     typed: &mut TypedModel<A, C, H>,
@@ -253,7 +254,7 @@ impl Plan {
         })
     }
 
-    /// Whether the search ends once these properties have witnesses.
+    /// Whether the search ends once the properties in `witnessed` have witnesses.
     pub fn is_ended_by(&self, witnessed: Mask, settings: &Settings<'_>) -> bool {
         let wanted = mask(
             self.methods
@@ -263,7 +264,7 @@ impl Plan {
         witnessed & self.ending != 0 || settings.stops_when_decided && wanted & !witnessed == 0
     }
 
-    /// Reports the violations among these properties, while the search goes on.
+    /// Reports the safety properties in `witnessed` as violated, while the search continues.
     pub fn announce(&self, witnessed: Mask, settings: &Settings<'_>) {
         for index in crate::search::synchronous::each(witnessed & self.safety) {
             settings.announce(

@@ -1,4 +1,4 @@
-//! The entry to the reduced searches: safety by subsumption, and liveness from every tuple.
+//! Runs the reduced searches, which check safety by subsumption and then check liveness.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -81,8 +81,8 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
-/// Searches with these sets of interchangeable actors, and again without them if that fails.
-/// Returns a note on the symmetry.
+/// Searches with `sets` as the interchangeable actors. If that search fails, searches again without
+/// symmetry. Returns a note on the symmetry.
 fn search(
     (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
     settings: &Settings<'_>,
@@ -128,7 +128,7 @@ fn search(
     attempt(cache(&[])).map(|()| Some(note))
 }
 
-/// Checks a model by subsumption, and its liveness from every tuple.
+/// Checks safety by subsumption, and checks liveness on the runs that start in each tuple.
 ///
 /// # Errors
 ///
@@ -222,7 +222,7 @@ fn reduce<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     })
 }
 
-/// [`explore_tuples`] for a model that never stabilises.
+/// Runs [`explore_tuples`] on a model that never stabilises.
 pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
     (_, properties, _): Parts<'_, ActorModel<A, C, H>>,

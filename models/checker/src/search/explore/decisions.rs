@@ -42,7 +42,7 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the findings for a property's cases, in order. An unchecked case leaves it open.
+    /// Combines the findings for a property's cases, in order. An unchecked case sets `is_open`.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,

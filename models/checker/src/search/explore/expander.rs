@@ -1,4 +1,4 @@
-//! The part of a search that keeps the frontier, and expands it with a [`Stepper`] on each thread.
+//! Keeps the frontier of a search, and expands the frontier with one [`Stepper`] per thread.
 
 use std::collections::VecDeque;
 use std::hash::Hash;
@@ -21,7 +21,7 @@ const BATCH: usize = 8;
 pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     model: &'a M,
-    /// One for each worker.
+    /// One stepper for each worker.
     steppers: Vec<Mutex<S>>,
     frontier: Frontier<S::Word>,
     /// The frontier of the next level.
@@ -47,7 +47,7 @@ impl<W> Frontier<W> {
         self.0[worker].lock().expect("nobody panics holding it")
     }
 
-    /// States for a worker: its own, or else the oldest of another worker.
+    /// Takes the newest chunk of worker `own`, or else the oldest chunk of another worker.
     fn take(&self, own: usize) -> Option<Chunk<W>> {
         let mine = self.of(own).pop_back();
         let mut others = (0..self.0.len()).filter(|&worker| worker != own);
@@ -55,14 +55,14 @@ impl<W> Frontier<W> {
     }
 }
 
-/// A state of a batch whose successors were generated.
+/// A state whose successors have been generated in the current batch.
 struct Expanded {
-    /// Its index in the chunk.
+    /// The state's index in the chunk.
     at: usize,
     number: Number,
-    /// The end of its successors in the batch's list.
+    /// The end of the state's successors in the batch's list.
     end: usize,
-    /// Whether all its actions were taken without a panic.
+    /// Whether all of the state's actions were taken without a panic.
     is_complete: bool,
 }
 
@@ -71,7 +71,7 @@ struct Worker<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     stepper: MutexGuard<'a, S>,
     successors: Successors<'a>,
-    /// New states.
+    /// The new states for the next frontier.
     next: VecDeque<Chunk<S::Word>>,
     part: Part,
     /// New states that the search has not counted yet.
@@ -181,7 +181,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         }
     }
 
-    /// Adds this worker's counts to the search's.
+    /// Adds this worker's counts to the search's totals.
     fn count(&mut self) {
         let generated = std::mem::take(&mut self.successors.generated);
         let unique = std::mem::take(&mut self.unique);
@@ -246,7 +246,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         result.is_ok()
     }
 
-    /// Visits the successors of a state, which start at `begin` in the batch's list.
+    /// Visits the successors of `state`. They start at index `begin` of the batch's list.
     fn visit_all(
         &mut self,
         state: &[S::Word],

@@ -1,4 +1,4 @@
-//! Breadth-first search, level by level, in parallel.
+//! Searches breadth-first, and expands each level in parallel.
 //!
 //! [`Search`] knows states by their fingerprints and numbers only, so its threads, tables and
 //! decisions are compiled once. [`Expander`] and [`Replay`] are compiled for each type of model.
@@ -36,7 +36,7 @@ use verdicts::Replay;
 const CHUNK: usize = 512;
 
 /// Like [`explore`](crate::explore()), with custom steppers. They must produce the same steps and
-/// witnesses as `model`, because each witness is replayed on it.
+/// witnesses as `model`, because each witness is replayed on `model`.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
     model: &M,
@@ -186,7 +186,7 @@ trait Expands: Sync {
     /// Generates the initial states.
     fn begin(&self);
 
-    /// Makes the newly generated states the frontier, and returns their number.
+    /// Makes the newly generated states the frontier, and returns how many there are.
     fn advance(&self) -> usize;
 
     /// Expands states of the frontier on one worker, until none is left.
@@ -229,7 +229,7 @@ struct Other {
 /// The data that one worker collects on one level for the liveness check.
 #[derive(Default)]
 struct Part {
-    /// The steps of the states that it has expanded.
+    /// The steps of the states that the worker has expanded.
     expansion: Expansion,
     /// Pairs of a plane's index and an expanded state in that plane.
     marks: Vec<(u32, Number)>,
@@ -421,7 +421,7 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// Whether every property has a witness. Such a run is real even if a symmetry is wrong.
+    /// Whether every property has a witness. A witness is real even if a symmetry is wrong.
     fn is_decided(&self) -> bool {
         let mut found = self.claims.iter().zip(&self.found);
         found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
@@ -452,7 +452,6 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Expands one level into the next.
     fn expand_level(model: &dyn Expands, others: &[Other], level: Level) -> Vec<Part> {
         let level = Arc::new(level);
         for other in others {

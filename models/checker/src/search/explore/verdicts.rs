@@ -227,7 +227,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // Only a stepper that judges stuttering steps reports one.
+            // A stepper reports a stuttering witness only if it judges stuttering steps.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;
@@ -269,7 +269,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         Ok(run)
     }
 
-    /// The run along the states with these numbers.
+    /// Rebuilds the run through the states whose numbers are in `way`.
     fn follow_way(&self, way: &[Number]) -> Replayed<M> {
         let (&first, rest) = way.split_first().expect("a way has a state");
         let initial = self.model.init_states().into_iter();
@@ -279,7 +279,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         (rest.iter()).try_fold(run, |run, to| self.follow(run, *to, |_| true))
     }
 
-    /// Extends a run by a step to the state with this number.
+    /// Extends `run` by a step to the state numbered `to`, with an action that `is_wanted` accepts.
     fn follow(
         &self,
         mut run: Run<M>,

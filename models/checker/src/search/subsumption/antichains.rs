@@ -1,4 +1,4 @@
-//! The maximal states of each tuple, and the tree of all states that were ever kept.
+//! Stores the maximal states of each tuple, and the tree of all states that were ever kept.
 
 use hashbrown::HashTable;
 use smallvec::SmallVec;
@@ -27,16 +27,16 @@ fn may_be_within(one: Bits, other: Bits) -> bool {
 
 /// Operations on message sets. Each search chooses its own encoding.
 pub trait MessageSets {
-    /// Prepares the comparisons of this set with others.
+    /// Prepares to compare `set` with other sets.
     fn select(&mut self, set: &[Id]);
 
-    /// Whether the selected set is a subset of another.
+    /// Whether `selected` is a subset of `other`.
     fn is_subset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// Whether the selected set is a superset of another.
+    /// Whether `selected` is a superset of `other`.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// The union of a set with the first mergeable set among the others. Only merging uses this.
+    /// Unites `_set` with the first mergeable set in `_others`. Only a merging search calls this.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -52,18 +52,18 @@ pub type Number = u32;
 /// The parent of an initial state.
 pub const NO_PARENT: Number = Number::MAX;
 
-/// A state that no kept state subsumed when its batch began.
+/// A new state that was not subsumed by any kept state at the start of its batch.
 #[derive(Debug)]
 pub struct Candidate {
     /// The state that was expanded.
     pub parent: Number,
     /// The canonical tuple.
     pub tuple: SmallVec<[Id; 16]>,
-    /// The hash of that tuple.
+    /// The hash of `tuple`.
     pub key: Key,
     /// A measure that mostly grows along a run.
     pub progress: u32,
-    /// The distinct forms of its messages under the permutations that make the tuple canonical.
+    /// The distinct images of the message set under the permutations that make the tuple canonical.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
@@ -73,9 +73,9 @@ pub struct Node {
     parent: Number,
     depth: u32,
     is_maximal: bool,
-    /// The hash of its tuple.
+    /// The hash of the state's tuple.
     pub key: Key,
-    /// The hash of its messages.
+    /// The hash of the state's messages.
     pub hash: u64,
 }
 
@@ -119,22 +119,22 @@ impl Antichains {
         self.nodes.len() as Number
     }
 
-    /// Whether some state has this tuple.
+    /// Whether some kept state has the tuple whose hash is `key`.
     pub fn has(&self, key: Key) -> bool {
         !self.of(key).is_empty()
     }
 
-    /// The state whose expansion found this one.
+    /// The state whose expansion found state `number`.
     pub fn parent(&self, number: Number) -> Number {
         self.nodes[number as usize].parent
     }
 
-    /// Whether no later state subsumes this one.
+    /// Whether no later state subsumes state `number`.
     pub fn is_maximal(&self, number: Number) -> bool {
         self.nodes[number as usize].is_maximal
     }
 
-    /// The states from an initial one to this one.
+    /// The path from an initial state to state `number`.
     pub fn way_to(&self, number: Number) -> Vec<Node> {
         let node = |number: Number| self.nodes.get(number as usize).copied();
         let mut way: Vec<Node> =
@@ -161,7 +161,7 @@ impl Antichains {
         (state.expect("the state is maximal").words).split_at(self.width)
     }
 
-    /// Whether a maximal state of a tuple has all of these messages.
+    /// Whether some maximal state with the tuple hash `key` has all of `messages`.
     #[inline]
     pub fn subsumes(
         &self,
@@ -180,8 +180,8 @@ impl Antichains {
         })
     }
 
-    /// Keeps a candidate in place of the states that it subsumes, unless it is subsumed itself.
-    /// Returns its number.
+    /// Stores `candidate`, removes the states that it subsumes, and returns the candidate's number.
+    /// Returns `None` if a kept state subsumes `candidate`.
     pub fn insert(
         &mut self,
         mut candidate: Candidate,

@@ -1,4 +1,4 @@
-//! A parallel map whose result does not depend on the number of threads.
+//! Maps items in parallel. The result does not depend on the number of threads.
 
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! The order in which kept states are expanded.
+//! Decides the order in which kept states are expanded.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

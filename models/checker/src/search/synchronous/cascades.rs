@@ -1,11 +1,11 @@
-//! A sufficient test that the messages which are in flight at stabilisation are eventually used up.
+//! Tests a sufficient condition for the network to drain after stabilisation.
 //!
 //! An endless run of deliveries eventually keeps each process in one component of its own graph of
 //! deliveries. It then has an endless chain of messages that cause each other within those
 //! components. The test looks for such a cycle in each tuple, because the messages of all tuples
 //! together have false cycles. A message that no such cycle causes arrives only finitely often, so
-//! the test leaves it out and tries again, with smaller components. A process stays in only one of
-//! these, so the test considers each separately.
+//! the test omits that message and tries again, with smaller components. A process stays in only
+//! one of these components, so the test considers each separately.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -15,11 +15,11 @@ use super::tarjan::components;
 /// A step of a process that needs no timeout. Each message has a number of its own.
 #[derive(Clone, Debug)]
 pub struct Reaction {
-    /// The states of the process before and after it.
+    /// The states of the process before and after the step.
     pub states: [usize; 2],
-    /// The message that causes it.
+    /// The message that causes the step.
     pub received: usize,
-    /// The messages that it causes.
+    /// The messages that the step sends.
     pub sent: Vec<usize>,
 }
 
@@ -122,7 +122,7 @@ impl Cascades {
                 inner[before].push(reaction.clone());
             }
         }
-        // A component that sends nothing causes nothing.
+        // A component whose reactions send no message cannot prolong a cascade.
         for reactions in &mut inner {
             if reactions.iter().all(|it| it.sent.is_empty()) {
                 reactions.clear();

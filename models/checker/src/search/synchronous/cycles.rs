@@ -1,4 +1,4 @@
-//! The fair cycles of a component, and the runs that show them.
+//! Finds the fair cycles of a component, and builds the runs that show those cycles.
 
 use std::collections::VecDeque;
 
@@ -37,7 +37,7 @@ impl Part {
         Self { members, edges }
     }
 
-    /// These members with all edges between them.
+    /// Builds the part that has `members` and all edges between them.
     pub fn of(component: &Component<'_>, members: impl Iterator<Item = usize>) -> Self {
         Self::new(component, members.collect(), |_| true)
     }
@@ -54,7 +54,7 @@ impl Part {
         parts
     }
 
-    /// A strongly connected part with a wanted member, in which a fair run can stay forever.
+    /// Finds a strongly connected part that has a wanted member and contains a fair cycle.
     pub fn fair(
         &self,
         component: &Component<'_>,
@@ -83,8 +83,8 @@ impl Part {
         None
     }
 
-    /// The run to a member, and then a cycle through it that takes each class of this part. The
-    /// part is strongly connected.
+    /// Returns a run to `member`, followed by a cycle through `member` that takes each class of
+    /// this part. The part must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
         let mut states = [component.way(), vec![component.node(0)]].concat();
         let whole = Self::of(component, 0..component.size());

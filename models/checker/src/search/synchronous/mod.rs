@@ -47,7 +47,7 @@ pub trait Synchronous {
     /// Appends the steps from a state.
     fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop>;
 
-    /// The properties whose goal is due, but false in a state.
+    /// The properties whose goal is due but false in `state`.
     fn pending(&self, state: Node) -> Mask;
 
     /// The maximum length of a run without a repeated state. The search gives up beyond it.
@@ -60,14 +60,14 @@ pub trait Synchronous {
 /// [`Class`] and lie on a cycle are not counted.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
-    /// `MAX` if there is no limit.
+    /// The number of timeouts, or `u16::MAX` if the number is unbounded.
     pub timeouts: u16,
     /// The timeouts that begin a campaign.
     pub campaigns: u16,
 }
 
 impl Wait {
-    /// The larger number of each kind. `None` stands for a goal that is never due.
+    /// Returns the maximum of each field. `None` stands for a goal that is never due.
     pub fn longer(one: Option<Self>, other: Option<Self>) -> Option<Self> {
         let both = one.zip(other).map(|(one, other)| Self {
             timeouts: one.timeouts.max(other.timeouts),
@@ -89,7 +89,7 @@ impl Wait {
 pub struct Finding {
     /// A fair run that misses the goal.
     pub violation: Option<Trace>,
-    /// `None` if the goal is never due.
+    /// The longest wait for the goal, or `None` if the goal is never due.
     pub wait: Option<Wait>,
 }
 

@@ -21,7 +21,7 @@ pub struct Edge {
 }
 
 impl Edge {
-    /// A step without a class that begins no campaign.
+    /// Creates a step that has no fairness class and begins no campaign.
     pub fn plain(to: Node, is_timeout: bool) -> Self {
         Self {
             to,
@@ -35,9 +35,9 @@ impl Edge {
 /// A strongly fair action: a run that enables it infinitely often must take it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
-    /// The part of its name that no permutation of the processes changes.
+    /// The part of the action's name that is the same under every permutation of the processes.
     pub kind: u8,
-    /// The rest of its name.
+    /// The rest of the action's name.
     pub action: u64,
     /// Whether the edge leads to a permutation of the next state.
     pub permutes: bool,
@@ -58,7 +58,7 @@ pub trait Digraph<E = Edge> {
     /// A reason to abandon the search.
     type Stop;
 
-    /// Appends the edges of a node, which is `depth` edges from the root.
+    /// Appends the edges of `node`. `depth` is the length of the path from the root to `node`.
     fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<E>) -> Result<(), Self::Stop>;
 
     /// Receives the components in reverse topological order.
@@ -71,11 +71,11 @@ const FINISHED: u32 = u32::MAX - 1;
 /// A node on the depth-first path.
 #[derive(Debug)]
 struct Frame {
-    /// Its position on the stack.
+    /// The node's position on the stack.
     position: usize,
-    /// The lowest position that it is known to reach.
+    /// The lowest stack position that the node is known to reach.
     lowest: usize,
-    /// The positions of its edges that are still to be followed.
+    /// The positions of the node's edges that are still to be followed.
     edges: std::ops::Range<usize>,
 }
 
@@ -90,7 +90,7 @@ pub struct Tarjan<E = Edge> {
     way: Vec<Frame>,
 }
 
-/// A finished component. Its members are indexed from 0, which is where the search entered it.
+/// A finished component. Its members are indexed from 0, and the search entered it at member 0.
 pub struct Component<'a, E = Edge> {
     search: &'a Tarjan<E>,
     first: usize,
@@ -111,7 +111,7 @@ impl<E: Target> Component<'_, E> {
         &edges[stack[self.first + member].1..end.map_or(edges.len(), |next| next.1)]
     }
 
-    /// The index of an edge's target, if that is a member.
+    /// Returns the member index of `node`, an edge's target, or `None` if `node` is not a member.
     pub fn member(&self, node: Node) -> Option<usize> {
         let position = self.search.positions[node as usize];
         (position != FINISHED).then(|| position as usize - self.first)

@@ -1,4 +1,4 @@
-//! Sets of messages with one bit for each. A set has no trailing zero words.
+//! Stores a set of messages as one bit per message. A set has no trailing zero words.
 
 /// The position of a message's bit.
 pub type Slot = u32;

@@ -1,4 +1,4 @@
-//! The first phase: the runs before stabilisation, on a network that duplicates messages.
+//! Runs the first phase, which searches the runs before stabilisation on a duplicating network.
 //!
 //! | module | job |
 //! | --- | --- |

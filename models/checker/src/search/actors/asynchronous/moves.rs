@@ -29,7 +29,7 @@ pub struct Step {
 /// The steps that a search may take.
 pub trait Space {
     fn cache(&mut self) -> &mut Cache;
-    /// The steps that receive `envelope`. For `None`, the steps that need no message in flight.
+    /// The steps that receive `envelope`, or the steps that need no message if it is `None`.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The histories that may follow a step.
@@ -148,7 +148,7 @@ impl Moves {
         self.menus[number].clone()
     }
 
-    /// Adds the menu of `self.key`.
+    /// Computes and caches the `Menu` for `self.key`.
     fn learn(&mut self, space: &mut dyn Space, actor: u32) {
         let (key, first) = (std::mem::take(&mut self.key), self.all.len());
         let (from, before, mut answers) = (key[0], key[1], Vec::new());

@@ -45,7 +45,7 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records a new tuple, and checks whether crashing any set in `downs` drops an obligation.
+    /// Records a new tuple, and checks whether the crash of a set in `downs` drops an obligation.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {

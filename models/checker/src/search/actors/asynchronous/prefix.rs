@@ -1,4 +1,4 @@
-//! Finds every tuple before stabilisation, and the witnesses of the properties among them.
+//! Finds every tuple before stabilisation, and records the tuples that show a property.
 
 use itertools::Itertools;
 
@@ -36,7 +36,7 @@ pub struct Prefix<'a> {
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
     pub witnessed: Mask,
-    /// The most messages in an expanded state.
+    /// The largest number of messages in any expanded state.
     messages_max: u32,
 }
 
@@ -134,7 +134,7 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // Ignoring a boundary only adds states, so one that excludes nothing needs no
+            // Ignoring a boundary only adds states, so a boundary that excludes nothing needs no
             // declaration.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",

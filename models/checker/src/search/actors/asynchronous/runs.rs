@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Whether a shorter run may end in the first tuple, if the longer one ends in the second.
+/// Called with `(cache, tuple, target)`. Says whether a run may end in `tuple` instead of `target`.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run on ids, with its last state.
@@ -109,8 +109,8 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// Returns a run to a state, followed by `last`. The search is not breadth-first, so the run
-    /// may have needless steps. A step is removed if `is_wanted` still accepts the final tuple.
+    /// Returns a run to state `number`, followed by `last`. The search is not breadth-first, so the
+    /// run may have needless steps. A step is removed if `is_wanted` still accepts the final tuple.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),

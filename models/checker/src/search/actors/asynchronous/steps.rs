@@ -1,4 +1,4 @@
-//! The steps that the model's restrictions allow before stabilisation.
+//! Lists the steps that the model's restrictions allow before stabilisation.
 
 use std::ops::Range;
 

@@ -49,8 +49,8 @@ struct Node {
 
 /// The maximal states of a tuple.
 struct Antichain {
-    /// A measure that mostly grows along a run. Expanding the lowest first avoids most states that
-    /// would be subsumed later.
+    /// A measure that mostly grows along a run. Expanding the lowest rank first avoids most states
+    /// that would be subsumed later.
     rank: u32,
     states: SmallVec<[(Summary, Number); 1]>,
 }
@@ -87,7 +87,8 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// For each orbit of local states or histories, the number of changes on the first path to it.
+    /// For each orbit of local states or histories, the number of changes on the path that first
+    /// reached the orbit.
     ranks: HashMap<u32, u32>,
     /// The lowest rank comes first, and then the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -99,7 +100,7 @@ pub struct Subsumption {
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that make the candidate's tuple canonical. The first has been applied.
+    /// The permutations that make the candidate's tuple canonical. `least[0]` has been applied.
     least: Permutations,
     image: Vec<u32>,
 }
@@ -122,7 +123,7 @@ impl Subsumption {
         search
     }
 
-    /// Makes a successor the candidate. Returns its tuple, and whether that is new.
+    /// Makes a successor the candidate. Returns its tuple's id, and whether the tuple is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -229,7 +230,7 @@ impl Subsumption {
         }
     }
 
-    /// Keeps the candidate in place of the states that it subsumes, unless it is subsumed itself.
+    /// Stores the candidate and removes the states that it subsumes. Skips a subsumed candidate.
     pub fn keep(&mut self, space: &mut dyn Space) -> Result<(), Declined> {
         if self.is_subsumed(space.cache()) {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The searches that visit every state with its messages, for the models that allow no reduction.
+//! Visits every state with its messages. Models that allow no reduction need these searches.
 //!
 //! `stepper` lets the general breadth-first search step an `ActorModel` on ids. `timed` starts the
 //! search with durations from every state.

@@ -1,4 +1,4 @@
-//! The steps of an `ActorModel` on one thread.
+//! Takes the steps of an `ActorModel` on one thread.
 
 use std::ops::Range;
 
@@ -17,7 +17,7 @@ use crate::search::stepper::{
     ClassName, Fingerprint, Plane, Stepper, Successors, class_of, fingerprint, is_witness,
 };
 
-/// A thread forgets its outcomes beyond this many, because a history can make all steps distinct.
+/// The most outcomes that a thread caches. A history can make every step's outcome distinct.
 const OUTCOMES_MAX: usize = 1 << 20;
 
 /// An action on ids.
@@ -204,7 +204,7 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         self.report(state, input, successors);
     }
 
-    /// Reports the step to `self.next`.
+    /// Reports the step from `state` to `self.next` in `successors`.
     fn report(&mut self, state: &[Id], input: Input, successors: &mut Successors<'_>) {
         if self.next == state {
             return successors.stutter();

@@ -40,7 +40,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         }
     }
 
-    /// Adds the successors of a state, and returns those that are stable.
+    /// Stores the unstable successors of state `number`, and returns the stable successors.
     fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
         let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
         self.model.actions(&state, &mut actions);
@@ -58,7 +58,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         stable
     }
 
-    /// The steps up to an origin, the last one first.
+    /// Returns the steps up to and including `origin`, in reverse order.
     fn way_to(&self, origin: Origin) -> Vec<Origin> {
         std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
     }
@@ -164,7 +164,7 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
 
 /// The full search of a model with durations. The general search decides all properties but those
 /// of [`Liveness`](crate::Liveness), because it knows no deadline and no worst case. `None` if the
-/// timers take turns, or if no property needs them.
+/// timers take turns, or if no property needs durations.
 pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -210,7 +210,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // The general search reports a panic with its run, but its passes ignore deadlines.
+            // The general search reports a panic with its run, but does not check deadlines.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

@@ -1,4 +1,4 @@
-//! The permutations of interchangeable actors.
+//! Builds the group of permutations of interchangeable actors.
 
 use std::ops::Range;
 use std::sync::OnceLock;
@@ -37,7 +37,7 @@ pub struct Group {
     pub generators: Vec<Generator>,
     /// The first evidence that the actors are not interchangeable.
     fault: OnceLock<String>,
-    /// Whether any tuple was not compared with all of its images.
+    /// Whether the symmetry check has skipped any tuple because of sampling.
     pub is_sampled: AtomicBool,
 }
 

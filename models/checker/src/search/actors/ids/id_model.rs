@@ -1,4 +1,4 @@
-//! The interface between the searches and a model's own types.
+//! Defines the interface between the searches and a model's own types.
 
 use std::any::Any;
 
@@ -112,7 +112,7 @@ pub trait IdModel: Send {
     fn initial(&self) -> (&[Id], &[Id]);
     /// The timeouts and the random choices of a local state.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
-    /// `None` if the model takes no step. The caller fills in [`Outcome::violated`].
+    /// Returns `None` if the model takes no step. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
     fn recorded(&mut self, history: Id, record: Record) -> Id;
     /// Whether a record changes any history that has an id.
@@ -121,7 +121,7 @@ pub trait IdModel: Send {
     fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
-    /// A hash depends only on the value, whereas an id depends on the timing of threads.
+    /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.
     fn hash(&self, part: Part, id: Id) -> u64;
     fn storage_hash(&self, local: Id) -> u64;
     /// The number of bytes that hashing a tuple reads, as an estimate of its size.
@@ -129,9 +129,9 @@ pub trait IdModel: Send {
     fn state(&self, local: Id) -> &dyn Any;
     fn history(&self, id: Id) -> &dyn Any;
     fn actor(&self, local: Id) -> usize;
-    /// The actor of a timeout.
+    /// The actor whose timer causes `timeout`.
     fn owner(&self, timeout: Id) -> usize;
-    /// The sender and the receiver.
+    /// The sender and the receiver of `envelope`.
     fn link(&self, envelope: Id) -> (usize, usize);
     /// The timeouts of a local state with their ranges, if timers have durations.
     fn spans(&mut self, local: Id) -> Vec<(Id, Span)>;
@@ -141,8 +141,8 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Whether a tuple with envelopes is within the boundary, and the `open` properties that it
-    /// shows. The actors in `down` have crashed.
+    /// Returns whether `state` (a tuple and its envelopes) is within the boundary, and which `open`
+    /// properties `state` shows. The actors in `down` have crashed.
     fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set an unusable duration.

@@ -1,4 +1,4 @@
-//! Distinct lists of ids, numbered from 0.
+//! Interns lists of ids, and numbers the distinct lists from 0.
 
 use hashbrown::HashTable;
 
@@ -41,7 +41,7 @@ impl Lists {
         self.starts.len()
     }
 
-    /// Whether the positions are about to run out.
+    /// Whether the 32-bit positions in `words` are about to run out.
     pub fn is_full(&self) -> bool {
         self.words.len() > (u32::MAX / 2) as usize
     }

@@ -1,8 +1,8 @@
-//! The model's values as ids.
+//! Represents the model's values as ids.
 //!
-//! Millions of states share a few thousand local states, envelopes and histories. Each of these
-//! gets an id, by `==`. The searches call the model only through a [`Cache`], so they are compiled
-//! once for all models.
+//! Millions of states share a few thousand local states, envelopes and histories. Values that are
+//! equal under `==` get the same id. The searches call the model only through a [`Cache`], so they
+//! are compiled once for all models.
 
 use std::sync::{Arc, Mutex};
 
@@ -42,7 +42,7 @@ struct Steps {
     outcomes: HashSet<Arc<Outcome>>,
 }
 
-/// The element with this index, which is added if it is missing.
+/// Returns the element at `index`. If `list` is too short, it is first padded with defaults.
 #[inline]
 pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
     if list.len() <= index as usize {
@@ -93,7 +93,7 @@ impl Cache {
         }
     }
 
-    /// `None` if the model takes no step.
+    /// Returns the outcome of `input` in the state `local`, or `None` if the model takes no step.
     pub fn step(&mut self, local: Id, input: Input) -> Option<Arc<Outcome>> {
         let known = lock(&self.steps).known.get(&(local, input)).cloned();
         if let Some(known) = known {
@@ -132,7 +132,7 @@ impl Cache {
         next
     }
 
-    /// The history after a step of this local state, which sends these envelopes.
+    /// Returns the history after an actor in the state `local` handles `input` and sends `sent`.
     pub fn history_after(&mut self, history: Id, (local, input): (Id, Input), sent: &[Id]) -> Id {
         let mut has_changed = false;
         let next = Record::all(input, sent).fold(history, |before, record| {
@@ -166,7 +166,7 @@ impl Cache {
 
     /// Records the use of a timer, or the effect of a restriction, for the report.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
-        // A timer may name an actor, and the search meets only some of its images.
+        // A timer may name an actor, and the search meets only some of the timer's images.
         let is_timeout = matches!(input, Input::Timeout(_));
         if is_timeout && !self.orbits.noted.insert((mark, input)) {
             return;

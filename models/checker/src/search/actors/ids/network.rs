@@ -1,4 +1,4 @@
-//! The layout of a state, and Stateright's three networks on ids.
+//! Defines the layout of a state, and implements Stateright's three networks on ids.
 //!
 //! A state is its history, the last delivered envelope, the local state of each actor, and then
 //! each copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
@@ -42,7 +42,7 @@ impl Kind {
         }
     }
 
-    /// Delivers the envelope at this position.
+    /// Delivers the envelope at position `at` of `state`.
     #[inline]
     pub fn deliver(self, state: &mut Vec<Id>, at: usize) {
         match self {

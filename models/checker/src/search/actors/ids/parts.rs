@@ -1,4 +1,4 @@
-//! The parts of an `ActorModelState`, and their ids.
+//! Splits an `ActorModelState` into parts, and gives each part an id.
 
 use std::hash::{Hash, Hasher};
 use std::iter::repeat_n;

@@ -49,7 +49,7 @@ pub struct Views {
     pairs: HashMap<(Class, Class), Mask>,
     /// Caches the properties that joint clauses show, keyed by all actors' classes and the history.
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Whether a class satisfies the [`Clause::Every`] with this index.
+    /// Caches whether a class satisfies a [`Clause::Every`], keyed by class and clause index.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -101,7 +101,7 @@ impl Cache {
         }
     }
 
-    /// Evaluates properties under every permutation, which must all give the same result.
+    /// Calls `evaluate` under every permutation, and checks that all results are equal.
     #[cold]
     fn invariantly(&mut self, evaluate: &dyn Fn(&mut Self, Permutation) -> Mask) -> Mask {
         let own = evaluate(self, IDENTITY);
@@ -249,7 +249,7 @@ impl Cache {
         shown
     }
 
-    /// [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
+    /// Calls [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
     pub fn judge(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -284,7 +284,7 @@ impl Cache {
         own
     }
 
-    /// `running` is a tuple with `NONE` for each actor that is down.
+    /// Evaluates the goals on `running`, a tuple with `NONE` for each actor that is down.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
         for by in self.compared() {
@@ -296,7 +296,7 @@ impl Cache {
         own
     }
 
-    /// Adds the step properties that an outcome of this local state violates.
+    /// Sets `outcome.violated` to the step properties that the step from state `from` violates.
     pub(super) fn judged_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
         let violated = shown(

@@ -1,4 +1,4 @@
-//! Sets of local states and of histories, which can take the place of one value in a tuple.
+//! Interns sets of local states and of histories. A set can replace a single value in a tuple.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -44,7 +44,7 @@ pub struct Sets {
 }
 
 impl Sets {
-    /// If `shared` is given, the new value uses the same ids for sets as `shared` does.
+    /// Creates empty caches. If `shared` is given, its table of set ids is reused.
     pub fn new(shared: Option<&Self>) -> Self {
         Self {
             table: shared.map_or_else(|| Mirror::of(&Arc::default()), |it| it.table.clone()),

@@ -47,7 +47,7 @@ impl Spent {
 
     pub fn check(&mut self, cache: &mut Cache) -> Result<(), Declined> {
         let mut positions = 0..;
-        // `contains` appends the pairs that follow from this one.
+        // `contains` appends to `self.pairs` during the loop, so the new pairs are checked too.
         while let Some(&(local, envelope)) = positions.next().and_then(|it| self.pairs.get(it)) {
             let wrong = |cache: &Cache, what: &str| {
                 let delivery = cache.model.describe((0, Input::Deliver(envelope)));

@@ -40,7 +40,7 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 #[derive(Default)]
 pub struct Orbits {
     /// For each value, the position of its orbit in `images`, and the permutation that maps the
-    /// orbit's first value to it. Indexed by [`table`] and then by id.
+    /// orbit's first value to that value. Indexed by [`table`] and then by id.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
@@ -99,7 +99,7 @@ impl Cache {
         (first, IDENTITY)
     }
 
-    /// Returns the id of a value's orbit, and the permutation from the orbit's first value to it.
+    /// Returns the orbit of `id`, and the permutation that maps the orbit's first value to `id`.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let known = self.orbits.places[table(part, id)]
@@ -157,7 +157,8 @@ impl Cache {
         })
     }
 
-    /// Keeps in `among` the permutations that give the least image. Actors in `down` sort last.
+    /// Narrows `among` to the permutations that map `tuple` to its least image. Actors in `down`
+    /// sort last.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -247,7 +248,7 @@ impl Cache {
         own
     }
 
-    /// `running` is a tuple with `NONE` for each actor that is down.
+    /// Whether `timeout` may fire in `running`, a tuple with `NONE` for each actor that is down.
     pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;

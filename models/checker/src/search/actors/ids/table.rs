@@ -1,4 +1,4 @@
-//! Ids for distinct values. Ids depend on the timing of threads, so only hashes may order values.
+//! Gives ids to distinct values. Ids depend on thread timing, so values must be ordered by hash.
 
 use std::hash::Hash;
 use std::sync::{Arc, Mutex};

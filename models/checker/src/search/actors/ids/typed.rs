@@ -20,7 +20,7 @@ pub struct Typed<A: Actor, H> {
 }
 
 impl<A: Actor, H: History> Typed<A, H> {
-    /// The actors and the history of a state, with an empty network of this kind.
+    /// Builds a state with the actors and history of `ids`, and an empty network of kind `network`.
     pub fn new(parts: &Mirrors<A, H>, ids: &[Id], network: Kind) -> Self {
         let mut ids = ids[..parts.in_flight].to_vec();
         ids[LAST_DELIVERED] = NONE;
@@ -57,7 +57,7 @@ impl<A: Actor, H: History> Typed<A, H> {
         &self.state
     }
 
-    /// Lends a state to a function that returns it unchanged.
+    /// Passes the typed state for `ids` to `read`, which must return that state unchanged.
     pub fn lend<T>(
         &mut self,
         parts: &Mirrors<A, H>,

@@ -33,7 +33,7 @@ pub struct TypedModel<A: CheckableActor, C, H: History> {
     pub model: PartialSynchrony<A, C, H>,
     properties: Vec<Property<PartialSynchrony<A, C, H>>>,
     parts: Mirrors<A, H>,
-    /// The state that properties without a scope read.
+    /// The typed state on which unscoped properties are evaluated.
     judged: Option<Typed<A, H>>,
     initial: (Vec<Id>, Vec<Id>),
 }
@@ -185,7 +185,7 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Some(next)
     }
 
-    /// The history after a record, if it differs.
+    /// Returns the history after `record`, or `None` if that history equals `before`.
     fn changed(&self, before: &H, record: Record) -> Option<H> {
         let model = &self.model.model;
         let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);

@@ -1,4 +1,4 @@
-//! The durations of timers, and the time that each has left.
+//! Tracks the duration of each timer, and the time that the timer has left.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -121,7 +121,7 @@ pub struct Stopwatch {
 pub struct Wait {
     /// The time of the latest trigger that opened an obligation, or 0.
     pub since: u64,
-    /// The most ticks from `since` to a moment at which the goal was due.
+    /// The longest time in ticks from `since` to a moment at which the goal was due.
     pub longest: Option<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! Liveness properties of actors under partial synchrony.
+//! Defines the liveness properties of actors under partial synchrony.
 
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
@@ -71,7 +71,7 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
-    /// all actors recover. If every list is empty, the verdict is vacuous.
+    /// all actors recover. If `actors` is empty in every call, the verdict is vacuous.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -123,8 +123,9 @@ impl<A: Actor> Liveness<A> {
 
     /// Gives the runs of this property a client, so that the goal can require new work. The client
     /// first sends these envelopes at most `interval` after stabilisation, and then again at that
-    /// interval. They arrive in any order, each after the messages that the previous one has
-    /// caused. This needs [`with_durations`](crate::ModelCheck::with_durations).
+    /// interval. The envelopes arrive in any order. Each waits until the messages caused by the
+    /// previous envelope have arrived. This needs
+    /// [`with_durations`](crate::ModelCheck::with_durations).
     ///
     /// # Panics
     ///
@@ -161,7 +162,7 @@ impl<A: Actor> Liveness<A> {
 pub struct LivenessOf<A>(pub(crate) PhantomData<A>);
 
 impl<A: Actor> LivenessOf<A> {
-    /// [`Liveness::eventually_always`].
+    /// Calls [`Liveness::eventually_always`].
     pub fn eventually_always(
         self,
         name: &'static str,
@@ -170,7 +171,7 @@ impl<A: Actor> LivenessOf<A> {
         Liveness::eventually_always(name, goal)
     }
 
-    /// [`Liveness::leads_to`].
+    /// Calls [`Liveness::leads_to`].
     pub fn leads_to(
         self,
         name: &'static str,

@@ -60,7 +60,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The safety properties that also cover the runs after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
     tally: Arc<Tally<A::Timer>>,
-    /// `None` if the timers take turns.
+    /// The settings for timer durations, or `None` if the timers take turns.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
     /// The index of each liveness property's obligation. `None` unless the property is a *leads
@@ -92,7 +92,7 @@ pub struct Phased<S, T> {
     pending: Vec<bool>,
     /// The name of the property whose client runs.
     client: Option<&'static str>,
-    /// `None` if the timers take turns.
+    /// The clocks of the timers, or `None` if the timers take turns.
     pub(super) clocks: Option<Box<Clocks<T>>>,
 }
 
@@ -113,7 +113,7 @@ impl<S, T> Phased<S, T> {
 pub enum PhasedAction<T> {
     /// An action of the `ActorModel`.
     Actors(T),
-    /// Faults end.
+    /// The system stabilises, so no further fault occurs.
     #[non_exhaustive]
     Stabilise {
         /// The actors that are down, and stay down.
@@ -123,8 +123,8 @@ pub enum PhasedAction<T> {
         /// The name of the property whose [client](Liveness::with_client) starts now.
         client: Option<&'static str>,
     },
-    /// After stabilisation, if the timers have durations: time passes, and then a timer fires or a
-    /// client's envelope arrives.
+    /// Time passes, and then a timer fires or a client's envelope arrives. This action occurs only
+    /// after stabilisation, and only if the timers have durations.
     #[non_exhaustive]
     Timed {
         /// The time that passes.
@@ -213,7 +213,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether the model's own boundary, which may read the network, excludes one of these steps.
+    /// Whether any of `actions` leaves the model's own boundary, which may read the network.
     fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
         let mut steps = actions
             .iter()

@@ -1,4 +1,4 @@
-//! Properties and fairness under partial synchrony.
+//! Adapts properties and fairness assumptions to partial synchrony.
 //!
 //! A run that never stabilises satisfies every liveness property, so the prefix needs no fairness.
 //! The state remembers each obligation that the prefix leaves open.
@@ -15,7 +15,7 @@ use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
 use crate::search::fingerprint::fingerprint;
 
-/// A property that every check of liveness has. Reports list it only if it is violated.
+/// The name of a property added to every liveness check. Reports list it only if it is violated.
 pub const DELIVERIES_END: &str = "after stabilisation, deliveries end and the next timer can fire";
 
 const ROUNDS: &str =
@@ -46,7 +46,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// The condition that these obligations are met in the runs to which the property `applies`.
+    /// Returns the condition that the `added` obligations are met in runs that satisfy `applies`.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,

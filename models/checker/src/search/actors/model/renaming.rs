@@ -1,4 +1,4 @@
-//! How the values of an actor model change when interchangeable actors exchange their ids.
+//! Describes how a model's values change when interchangeable actors exchange their ids.
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;
@@ -68,7 +68,7 @@ impl<A: Actor, H> Renaming<A, H> {
     setters! {
         /// Replaces the ids in an actor's state.
         state: A::State,
-        /// Replaces the ids in a message. The checker replaces its sender and its receiver.
+        /// Replaces the ids in a message. The checker itself renames the sender and the receiver.
         message: A::Msg,
         /// Replaces the ids in a timer.
         timer: A::Timer,

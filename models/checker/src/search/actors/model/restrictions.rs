@@ -59,13 +59,13 @@ pub struct Restrictions {
     pub remove_all: bool,
     /// The liveness properties for which every list of tolerated actors was empty.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties that tolerate crashes which occur in no run. Valid only after a full search.
+    /// The properties whose tolerated crashes occur in no run. Valid only after a full search.
     pub lack_crashes: Vec<&'static str>,
     /// The properties whose goal is never false. Valid only after a full search without durations.
     pub never_due: Vec<&'static str>,
 }
 
-/// The name of a value's variant, or else the whole value.
+/// Returns the variant name of `value`, or its whole `Debug` text if there is no name.
 fn kind(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     let name = text.split(['(', '{']).next().unwrap_or_default().trim_end();

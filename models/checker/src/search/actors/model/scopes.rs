@@ -1,4 +1,4 @@
-//! Properties that declare which parts of a state they read.
+//! Defines properties that declare which parts of a state they read.
 
 use std::any::Any;
 use std::fmt::{self, Debug};
@@ -117,7 +117,7 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
         self
     }
 
-    /// Adds a condition on the views of all actors together, and the history.
+    /// Adds a condition that reads the history and the views of all actors at once.
     pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
         mut self,
         view: impl Fn(&S) -> V + Send + Sync + 'static,
@@ -199,7 +199,7 @@ pub struct Scopes {
     pub is_declared: bool,
     /// The properties that read the network even if `is_declared` is set.
     pub reads_network: Vec<&'static str>,
-    /// `Some` if the search goes by rounds.
+    /// The hints for the search by rounds, if the user has requested that search.
     pub rounds: Option<RoundHints>,
 }
 

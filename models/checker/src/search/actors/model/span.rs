@@ -1,4 +1,4 @@
-//! The range of a timer.
+//! Defines the range of times in which a timer may expire.
 
 /// A time, as a multiple of the model's resolution.
 pub type Ticks = u32;

@@ -1,4 +1,4 @@
-//! The times of a run with durations. They confirm the search's results, and reports show them.
+//! Measures the times of a run with durations, for reports and to confirm the search's results.
 
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether the liveness property with this index covers the runs through a state.
+    /// Whether liveness property `index` covers the runs through `state`.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable
@@ -47,7 +47,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             && liveness.down.contains(&crashed(&state.actors))
     }
 
-    /// The longest time for which the run to a state has waited for the goal of a property.
+    /// The longest time that the run ending in `state` has waited for the goal of `property`.
     pub(crate) fn waited(&self, state: &State<A, H>, property: &str) -> Option<Duration> {
         let index = self.liveness.iter().position(|it| it.name == property)?;
         let clocks = state.clocks.as_ref();
@@ -55,7 +55,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(self.durations().duration(stopwatch.waits[index].longest?))
     }
 
-    /// Whether the run to a state has missed the deadline of a property.
+    /// Whether the run ending in `state` has missed the deadline of `property`.
     pub(crate) fn is_overdue(&self, state: &State<A, H>, property: &str) -> bool {
         let liveness = self.liveness.iter().find(|it| it.name == property);
         let deadline = liveness.and_then(|it| it.deadline);

@@ -1,7 +1,7 @@
-//! The steps of [`PartialSynchrony`] if its timers have durations.
+//! Defines the steps of [`PartialSynchrony`] when its timers have durations.
 //!
-//! Time passes in whole ticks. All bounds are whole ticks and are included, so this loses no
-//! verdict and no worst case (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
+//! Time passes in whole ticks. All bounds are whole ticks and inclusive, so this loses no verdict
+//! and no worst case (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
-/// The timers that a step has set, and that are still pending after it. The last range counts.
+/// The timers that a step sets and leaves pending. A timer that is set twice has its last range.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
 /// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
@@ -180,7 +180,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// The clocks at stabilisation, with the client of the property that has this name.
+    /// Prepares `clocks` for stabilisation, and starts the client of the property named `client`.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -250,7 +250,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))
     }
 
-    /// Fires a timer or delivers a client's request. Returns `None` if it is too early for that.
+    /// Fires a timer or delivers a client's request. Returns `None` if `action` is too early.
     pub(super) fn fire(
         &self,
         state: &State<A, H>,

@@ -1,4 +1,4 @@
-//! The bounds on the types of an actor model.
+//! Declares the trait bounds on the types of an actor model.
 
 use std::borrow::Cow;
 use std::fmt::Debug;

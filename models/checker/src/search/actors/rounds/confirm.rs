@@ -46,8 +46,8 @@ pub struct Guide {
     farthest: u16,
 }
 
-/// A key that is equal for a tuple of a round, the real tuples that it stands for, and their
-/// images.
+/// Returns a key that is shared by `tuple`, the real tuples that `tuple` stands for in `round`, and
+/// all permutations of those tuples.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {

@@ -1,5 +1,5 @@
-//! Safety, one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has the
-//! proof.
+//! Checks safety one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has
+//! the proof.
 //!
 //! * **Claim:** the search meets every reachable tuple, as a member of a tuple of sets. It may meet
 //!   others too, so a property counts as shown only once a real run shows it.

@@ -30,7 +30,7 @@ const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
-/// If a round is repeated more often, pooled messages probably keep causing new messages forever.
+/// The most repetitions of a round. Beyond that, pooled messages probably multiply forever.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
@@ -107,7 +107,7 @@ struct Layer {
 /// The result of one start.
 struct Visit {
     suspected: Mask,
-    /// `None` if the search has stopped early.
+    /// The keys of the tuples found, or `None` if the search stopped early.
     ends: Option<Lists>,
     limit: Option<End>,
     progress: Progress,
@@ -257,7 +257,7 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Turns the keys of the previous round into starts, and keeps one of each orbit.
+    /// Turns the keys of the previous round into starts, and keeps one start per orbit.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -279,8 +279,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Returns the reason to stop the whole search. The results of starts are taken in order, so
-    /// they do not depend on the number of threads.
+    /// Searches one round, and returns any reason to stop the whole search. The starts' results are
+    /// collected in order, so they do not depend on the number of threads.
     fn search_round(
         &mut self,
         workers: &mut [Worker],

@@ -1,4 +1,4 @@
-//! The local states and the messages of all rounds so far, closed under the permutations.
+//! Collects the local states and messages of all rounds so far, with all their permutations.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ impl Sent {
 pub struct Pool {
     /// The first round of each value, indexed by [`Part`]. The round of an initial value is `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state of each orbit, and whether [`Self::close`] has seen it.
+    /// One local state per orbit, and whether [`Self::close`] has seen that state.
     orbits: Vec<(Id, bool)>,
     /// The rounds of each message at the last call of [`Self::close`], and now.
     messages: HashMap<Id, [Sent; 2]>,

@@ -1,4 +1,4 @@
-//! Checks that sorting a run by round keeps its history.
+//! Checks that sorting a run's steps by round does not change the run's history.
 //!
 //! A record is *inert* if it changes no history that the search has met. The search guesses this
 //! from the initial history, and repeats a round if the guess was wrong.
@@ -89,7 +89,7 @@ impl Recorder {
         own
     }
 
-    /// Adds the guesses of another thread, and the effects that it has met in a round.
+    /// Merges another thread's guesses (`other`) and the `effects` that the thread met in `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_inert.extend(other.is_inert);
         for (effect, by) in iproduct!(effects, cache.group.all()) {

@@ -39,7 +39,7 @@ impl StartSearch {
         })
     }
 
-    /// Expands a state. Returns whether there was one.
+    /// Expands the next state. Returns `false` if no state is left.
     pub fn expand(&mut self, steps: &mut RoundSteps<'_>) -> Result<bool, Declined> {
         if !self.search.next(steps, &mut self.parent) {
             return Ok(false);

@@ -1,4 +1,4 @@
-//! The steps of one round.
+//! Lists the steps that belong to one round.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ impl Worker {
         inputs
     }
 
-    /// The outcome of a step with its round, if the model's restrictions allow it.
+    /// Returns a step's outcome and round, if the model's restrictions allow the step.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

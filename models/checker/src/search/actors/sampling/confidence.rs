@@ -1,4 +1,4 @@
-//! The exact binomial test of a quantile.
+//! Tests a quantile with the exact binomial test.
 
 /// The significance level of each of the two one-sided tests.
 const ERROR: f64 = 0.05;

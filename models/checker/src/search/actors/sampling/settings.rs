@@ -1,4 +1,4 @@
-//! The settings of a sample, which are also the flags of `sample`.
+//! Defines the sampling settings, which are also the flags of the `sample` command.
 
 use std::num::{NonZeroU16, NonZeroU64};
 use std::ops::RangeInclusive;

@@ -1,4 +1,4 @@
-//! One sampled run, without the model's types.
+//! Drives one sampled run, without depending on the model's types.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::search::monitor::Monitor;
 
 /// The number of steps between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
-/// Most runs end once their goal has lasted for a while. One in this many goes on to the horizon.
+/// One run in this many continues to the horizon. The others end once the goal has held a while.
 const WHOLE_EVERY: u64 = 20;
 
 /// A liveness property.
@@ -101,14 +101,14 @@ pub struct Wait {
     pub states: std::ops::Range<usize>,
 }
 
-/// Takes the next step up to a time, unless a limit has been reached.
+/// Takes the next step if it is due by `until` and no limit has been reached.
 fn advance(world: &mut dyn World, until: Duration, monitor: &Monitor<'_>) -> bool {
     (!world.course().states.is_multiple_of(CHECK_EVERY) || monitor.limit(0, 0).is_none())
         && world.step(until)
 }
 
 impl Trial<'_> {
-    /// The caller must discard the result if the monitor has reached a limit.
+    /// Runs the trial. The caller must discard the result if `monitor` has reached a limit.
     pub fn run(
         &self,
         sampler: &dyn Sampler,

@@ -22,7 +22,7 @@ use crate::search::simulate::choose;
 
 /// The most steps of the walk with faults.
 const WALK_MAX: usize = 60;
-/// A run is stuck if it has more steps than this at one instant, or more pending events.
+/// A run is stuck if its steps at one instant, or its pending events, exceed this number.
 const FLOOD: usize = 10_000;
 
 /// The order of simultaneous events, as in the exhaustive search. A random number breaks ties.

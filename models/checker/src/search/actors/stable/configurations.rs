@@ -1,4 +1,4 @@
-//! The configurations after stabilisation, and the steps of their actors.
+//! Stores the configurations after stabilisation, and caches the steps of their actors.
 
 use foldhash::HashMap;
 use smallvec::SmallVec;
@@ -14,12 +14,12 @@ use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
-/// With more messages in flight, the search assumes that deliveries multiply them forever.
+/// If more messages than this are in flight, the search assumes that they multiply forever.
 pub const IN_FLIGHT_MAX: usize = 256;
 /// The number of states between two checks of the limits.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// In a configuration, this position has the index of a [`Down`].
+/// The position of the word in a configuration that holds the index of its [`Down`].
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
@@ -67,7 +67,7 @@ pub struct Configurations {
     all: Lists,
     /// The goals of each configuration. Empty if safety is checked.
     goals: Vec<Goals>,
-    /// The configurations that violate properties without a scope.
+    /// The unscoped properties that each configuration violates.
     shown: HashMap<Configuration, Mask>,
     /// Whether any local state so far has a pending random choice.
     pub may_choose: bool,
@@ -123,7 +123,7 @@ impl Configurations {
         &self.downs[words[DOWN] as usize].actors
     }
 
-    /// The same words with `NONE` for each actor that is down.
+    /// Returns the configuration in `words`, with `NONE` for each actor that is down.
     pub fn running(&self, words: &[Id]) -> Tuple {
         let mut running = Tuple::from_slice(&words[..self.width]);
         (self.down(words).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
@@ -251,7 +251,7 @@ impl Configurations {
         self.intern(&words)
     }
 
-    /// The canonical image of a configuration, and the permutations that lead to it.
+    /// Returns the canonical image of `of`, and the permutations that map `of` to that image.
     pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
         let (words, mut least) = (self.all.get(of), self.cache.group.all().collect());
         let own = &self.downs[words[DOWN] as usize].actors;
@@ -270,7 +270,7 @@ impl Configurations {
         )
     }
 
-    /// `None` if the model takes no step.
+    /// Returns the step that `actor` takes on `input`, or `None` if the model takes no step.
     #[inline]
     pub fn step(&mut self, words: &[Id], (actor, input): Event) -> Option<Step> {
         let key = (words[HISTORY], words[LOCALS + actor], input);
@@ -290,7 +290,7 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Spent messages need not stay spent across a timeout, because none is in flight then.
+        // No message is in flight at a timeout, so a message need not stay spent across timeouts.
         if let Some(spent) = self
             .spent
             .as_mut()

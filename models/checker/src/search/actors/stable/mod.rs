@@ -1,4 +1,4 @@
-//! The second phase: the runs after stabilisation.
+//! Runs the second phase, which searches the runs after stabilisation.
 //!
 //! * **Claim:** the runs from each reachable tuple with an empty network, and with each tolerated
 //!   set of actors down, decide liveness for all runs that stabilise.
@@ -56,7 +56,7 @@ impl Context<'_> {
             || self.monitor.limit(0, 0).is_some()
     }
 
-    /// The longest run without a repeated state. A longer run suggests that the space is infinite.
+    /// The length limit for a run that repeats no state. A longer run suggests an infinite space.
     fn depth_max(&self) -> usize {
         self.monitor.settings.scaled_by_memory(20_000)
     }
@@ -241,7 +241,7 @@ impl Searches {
         }
     }
 
-    /// The properties that a run violates.
+    /// The properties for which a violating run has been found.
     pub fn witnessed(&self, plan: &Plan) -> Mask {
         self.0.iter().fold(0, |all, it| all | it.witnessed(plan))
     }

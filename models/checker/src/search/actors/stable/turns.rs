@@ -1,4 +1,4 @@
-//! The search after stabilisation if the timers take turns. It has the steps of
+//! Searches the runs after stabilisation when the timers take turns. The search takes the steps of
 //! [`PartialSynchrony`](crate::PartialSynchrony), without the history.
 
 use super::Context;
@@ -11,7 +11,7 @@ use crate::search::actors::verdicts::findings::{
 };
 use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
 
-/// The number of steps after stabilisation that are shown of a run that never repeats a state.
+/// How many steps after stabilisation a report shows if the run never repeats a state.
 const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
@@ -111,11 +111,10 @@ impl Turns {
     }
 }
 
-/// The states during a search.
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// The events that a state enables. `words` are those of its configuration.
+    /// Returns the events that `state` enables. `words` holds the configuration of `state`.
     fn enabled(&mut self, state: &[Id], words: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);

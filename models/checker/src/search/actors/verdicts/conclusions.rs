@@ -72,8 +72,8 @@ pub struct Measured {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub measured: Measured,
-    /// The most timeouts while the goal is due. `Some(None)` if unbounded, and `None` with
-    /// durations.
+    /// The largest number of timeouts while the goal is due. `Some(None)` means that the number is
+    /// unbounded, and `None` means that the timers have durations.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
     /// The retry interval of the property's client.
@@ -210,7 +210,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         Ok(run)
     }
 
-    /// The witness, if the model confirms it.
+    /// Returns `run` as the witness of `property`, if the model confirms the run.
     fn confirmed(
         &mut self,
         property: &Property<PartialSynchrony<A, C, H>>,

@@ -1,4 +1,4 @@
-//! What a search finds out about a property.
+//! Defines the results that a search can have for a property.
 
 use crate::search::actors::ids::Event;
 use crate::search::actors::model::span::Ticks;

@@ -80,7 +80,7 @@ fn take_timed<A: CheckableActor, C, H: History>(
     }
 }
 
-/// A message in an exchange that is declared spent, and that its receiver ignores.
+/// Finds a message in an exchange that is declared spent and is ignored by its receiver.
 fn spent<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,

@@ -1,4 +1,4 @@
-//! The ways in which the search of a property ends early, each with its run.
+//! Defines the ways in which the search of a property ends early, and builds the run for each.
 
 use super::exchanges::Unfinished;
 use super::graph::{Edge, Walker};
@@ -6,14 +6,14 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// The number of exchanges shown of a run that never repeats a state. `SHOWN_STEPS` is the number
-/// of steps shown of such an exchange.
+/// How many exchanges a report shows if a run never repeats a state. `SHOWN_STEPS` is how many
+/// steps it shows if a single exchange never repeats a state.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// The *novelty* of a run measures the configurations that it is the first to reach. Each adds 1 up
-/// to this limit, given as `[liveness, safety]`. The limit for safety is lower, because the history
-/// may grow with each configuration.
+/// The *novelty* of a run measures the configurations that it is the first to reach. Each such
+/// configuration adds 1 up to this limit, given as `[liveness, safety]`. The limit for safety is
+/// lower, because the history may grow with each configuration.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
 /// Beyond `COUNTED_MAX`, a configuration adds its size in bytes plus this overhead.
 const OVERHEAD: usize = 256;

@@ -1,5 +1,5 @@
-//! *Exchanges*: the deliveries and random choices between two timeouts. They take no time, so each
-//! is computed once, without clocks.
+//! An *exchange* consists of the deliveries and random choices between two timeouts. It takes no
+//! time, so it is computed once, without clocks.
 //!
 //! # Partial-order reduction
 //!
@@ -119,7 +119,7 @@ pub struct Exchanges {
     words: Vec<Id>,
     /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
     events: Vec<Event>,
-    /// Whether a known run is being rebuilt, which no limit may stop.
+    /// Whether a known run is being rebuilt. Limits do not apply during the rebuild.
     pub is_replaying: bool,
     /// The properties whose goal was due in any state.
     pub due: Mask,
@@ -246,8 +246,8 @@ impl Exchanges {
         }
     }
 
-    /// Applies an event to a state. Returns the links on which it sends, and the open step
-    /// properties that it violates. A client's envelope is not in flight.
+    /// Applies `event` to the state in `words`. Returns the links on which the step sends, and the
+    /// open step properties that the step violates. A client's envelope is not in flight.
     #[inline]
     fn step(
         &mut self,
@@ -502,7 +502,7 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// The steps to one of the ends of [`Self::ends_after`]. Each cause has a delay of 0.
+    /// Returns the steps to `end`, a result of [`Self::ends_after`]. Each cause has a delay of 0.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

@@ -1,5 +1,5 @@
-//! The graph of one property's runs: its nodes are quiescent configurations with zones, and its
-//! edges are timeouts with their exchanges.
+//! Builds the graph of one property's runs. Its nodes are quiescent configurations with zones, and
+//! its edges are timeouts with their exchanges.
 //!
 //! # Free timers
 //!
@@ -207,8 +207,8 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// The first state and the causes of the exchange after a timeout. A timer that is not due
-    /// only starts again.
+    /// The first state and the causes of the exchange after a timeout. If the timer is not due, it
+    /// restarts and has no other effect.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -446,14 +446,14 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// The segments of a path that begins in this node.
+    /// Rebuilds the segments of `path`, which begins at the node `from`.
     pub fn segments(&mut self, mut from: Node, path: &[Edge]) -> Vec<Segment> {
         let segments =
             (path.iter()).map(|edge| self.segment(std::mem::replace(&mut from, edge.to), edge));
         segments.collect()
     }
 
-    /// The first segments of the run on which a node was first reached, at most `count`.
+    /// Returns up to `count` leading segments of the run that first reached `node`.
     pub fn segments_to(&mut self, node: Node, count: usize) -> Vec<Segment> {
         let parent = |it: &Node| Some(self.graph.parents[*it as usize]).filter(|it| *it != NONE);
         let nodes: Vec<Node> = std::iter::successors(Some(node), parent).collect();

@@ -59,7 +59,7 @@ enum Stop {
     Ended(Ending),
 }
 
-/// Judges all runs from a start. Returns the longest time, with the root from which it counts.
+/// Judges all runs from `start`. Returns the longest wait, and the root at which that wait begins.
 pub fn visit(
     walker: Walker<'_, '_>,
     results: &mut Results,
@@ -107,7 +107,7 @@ pub fn visit(
     Ok(worst)
 }
 
-/// A run from a start that takes the longest time.
+/// Returns the run from `start` that waits longest for the goal.
 pub fn worst_run(mut walker: Walker<'_, '_>, start: Node) -> Result<Steps, Ending> {
     let (mut results, most) = (Results::default(), walker.context.depth_max());
     let (time, root) = visit(walker.borrowed(), &mut results, start)?;
@@ -117,7 +117,7 @@ pub fn worst_run(mut walker: Walker<'_, '_>, start: Node) -> Result<Steps, Endin
     }
 }
 
-/// The edges to `last`, from a map of each key to its predecessor and its edge.
+/// Returns the edges that lead to `last`. `parents` maps each key to its predecessor and edge.
 fn path_to<K: Copy + Eq + std::hash::Hash>(
     parents: &HashMap<K, Option<(K, Edge)>>,
     last: K,
@@ -175,7 +175,7 @@ impl<'a, 'b> Judge<'a, 'b> {
             self.walker.expand(node, &mut edges)?;
             let time = (time + self.walker.wait(node)).min(limit + 1);
             if let Some(last) = edges.iter().find(|it| it.is_due && time > limit) {
-                // Time counts from the root, however it was first reached.
+                // Time counts from `root`, whichever path first reached `root`.
                 segments
                     .last_mut()
                     .into_iter()

@@ -1,4 +1,4 @@
-//! A cache of limited size for the states within exchanges. A forgotten state is searched again.
+//! Caches a limited number of the states within exchanges. An evicted state is searched again.
 
 use crate::search::fingerprint::Fingerprint;
 

@@ -98,7 +98,7 @@ fn script(
     (start.origin, stabilised)
 }
 
-/// Calls a search with the node of a start.
+/// Creates the node for `start`, and calls `search` on that node.
 fn from_start<T>(
     (graph, shared, context): (&mut Graph, &mut Shared, &mut Context<'_>),
     start: &Start,
@@ -206,7 +206,7 @@ impl Timed {
         (self.properties.iter()).filter_map(|it| Some((it, it.ending.as_ref()?)))
     }
 
-    /// Whether a limit has ended a search. An unusable duration ends them too.
+    /// Whether a limit or an unusable duration has ended the search of any property.
     pub fn has_reached_limit(&self) -> bool {
         self.endings().any(|(_, it)| matches!(it.0, Ending::Limit))
     }
@@ -231,7 +231,7 @@ impl Timed {
             })
     }
 
-    /// Discards the results of some starts. The search cannot go on afterwards.
+    /// Discards the results of the starts that `is_it` accepts. The search cannot continue then.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));

@@ -1,4 +1,4 @@
-//! Gives each timeout of a run a time, by solving the run's difference constraints.
+//! Assigns a time to each timeout of a run, by solving the run's difference constraints.
 
 use foldhash::HashMap;
 

@@ -1,9 +1,9 @@
-//! Bounds on the times at which the pending timers expire: the *state classes* of Berthomieu and
-//! Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
+//! A *zone* bounds the expiry times of the pending timers. Zones are the *state classes* of
+//! Berthomieu and Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
 //!
 //! No expiry is further ahead than the longest duration, so there are finitely many zones. The
-//! search for cycles compares them by equality, because dropping an included zone could lose or
-//! invent one.
+//! search for cycles compares zones by equality, because dropping an included zone could lose or
+//! invent a cycle.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ pub type Shape = Arc<[(Id, Span)]>;
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
     pub shape: Shape,
-    /// Row `i` and column `j` have the least upper bound of `i − j`, in ticks.
+    /// The entry in row `i` and column `j` is the least upper bound of `i − j`, in ticks.
     bounds: Vec<i64>,
     /// The latest time of each position, minus the latest time of the present. Times count from
     /// stabilisation or from a trigger.
@@ -27,7 +27,6 @@ pub struct Zone {
 }
 
 impl Zone {
-    /// The zone without timers.
     fn empty() -> Self {
         Self {
             shape: Arc::new([]),
@@ -51,7 +50,7 @@ impl Zone {
         (1..self.latest.len()).all(|other| self.bound(other, timer + 1) >= 0)
     }
 
-    /// The part of this zone in which no other timer expires before this one.
+    /// The part of this zone in which no other timer expires before `timer`.
     fn with_first(&self, timer: usize) -> Self {
         let (size, first) = (self.latest.len(), timer + 1);
         let mut part = Self {
@@ -161,7 +160,7 @@ impl Zones {
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
     }
 
-    /// Whether the first zone allows all expiries that the second does.
+    /// Whether the zone `outer` allows all expiry times that the zone `inner` allows.
     pub fn includes(&self, outer: u32, inner: u32) -> bool {
         outer == inner || {
             let [outer, inner] = [outer, inner].map(|it| &self.zones[it as usize]);
@@ -174,8 +173,8 @@ impl Zones {
         }
     }
 
-    /// The least zone that includes two zones with the same timers. Its times count from the
-    /// present.
+    /// Returns the smallest zone that includes `one` and `other`, which must have the same timers.
+    /// The times of the result count from the present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
