@@ -1,4 +1,4 @@
-//! Hashing and comparison for the types of other libraries.
+//! Provides hashing and comparison for the types of other libraries.
 
 use std::cmp::Ordering;
 use std::fmt::{self, Debug};

@@ -30,7 +30,7 @@ use crate::search::as_stateright::AsStateright;
 ///
 /// # Panics
 ///
-/// Each method that adds a property panics if another has the same name.
+/// Each method that adds a property panics if another property has the same name.
 impl<A, C, H> ModelCheck<ActorModel<A, C, H>>
 where
     A: CheckableActor,
@@ -69,8 +69,8 @@ where
     }
 
     /// Like [`always`](Self::always), for an invariant that has a *scope*: it is made of conditions
-    /// on the history, on single actors and on pairs of actors. The search evaluates each only
-    /// once for each distinct argument.
+    /// on the history, on single actors and on pairs of actors. The search evaluates each condition
+    /// only once for each distinct argument.
     ///
     /// ```
     /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
@@ -150,8 +150,9 @@ where
     }
 
     /// Declares that the model's own `always` and `sometimes` properties and its boundary read no
-    /// messages. The search compares their results on an empty and a full network, which detects
-    /// most wrong declarations, but not all. The report therefore names the declaration.
+    /// messages. The search compares the results of those predicates on an empty and a full
+    /// network, which detects most wrong declarations, but not all. The report therefore names the
+    /// declaration.
     pub fn ignore_network(mut self) -> Self {
         self.check.scopes.is_declared = true;
         self.check.reduce = Some(explore_actor_tuples);
@@ -279,8 +280,8 @@ where
         self
     }
 
-    /// Lets some timers fire only after stabilisation. Safety then does not cover them. Reports use
-    /// `name` for them, such as "heartbeats". Each call adds timers.
+    /// Lets some timers fire only after stabilisation. The safety check then omits these timers.
+    /// Reports call them `name`, such as "heartbeats". Each call adds timers.
     pub fn postpone(
         mut self,
         name: &'static str,
@@ -292,9 +293,9 @@ where
         self
     }
 
-    /// Says whether an actor's timer may fire after stabilisation. By default, every timer that is
-    /// set may. An accurate failure detector, for example, is not due while its peer is running.
-    /// After several calls, a timer is due if all of them say so.
+    /// Sets the condition under which a timer may fire after stabilisation. By default, any running
+    /// timer may fire. An accurate failure detector, for example, is not due while its peer is
+    /// running. After several calls, a timer is due only if every `is_due` returns true.
     ///
     /// [With durations](Self::with_durations), a timer that expires while it is not due starts
     /// again.
@@ -310,12 +311,12 @@ where
     /// Each liveness property that holds then has its exact worst-case time.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
-    /// both included. One that was set earlier has any time left, from 0 to `b`. Messages take no
-    /// time, so each exchange of messages ends before the next timeout. That excludes split votes
-    /// and slow links, which [`sample`](Self::sample) covers.
+    /// both included. A timer that was set before stabilisation has between 0 and `b` left.
+    /// Messages take no time, so each exchange of messages ends before the next timeout. That
+    /// excludes split votes and slow links, which [`sample`](Self::sample) covers.
     ///
     /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`,
-    /// or a duration that is no multiple of the [resolution](Self::resolution). The model's own
+    /// or a duration that is not a multiple of the [resolution](Self::resolution). The model's own
     /// `eventually` properties have no worst case, and their search visits every tick.
     ///
     /// ```
@@ -353,7 +354,7 @@ where
 
     /// Implies [`with_durations`](Self::with_durations), and sets the tick of which every duration
     /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend
-    /// on it.
+    /// on `tick`.
     ///
     /// # Panics
     ///
@@ -378,8 +379,8 @@ where
     }
 
     /// Names the messages that an actor in some state ignores from then on, so that subsumption can
-    /// forget them. The search verifies this, and runs again without the hint if it is wrong. To
-    /// ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds
+    /// forget them. The search verifies this, and runs again without the hint if the hint is wrong.
+    /// To ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds
     /// messages.
     pub fn spent(
         mut self,
@@ -394,9 +395,9 @@ where
     /// crashes of all [`Liveness`] properties. A property that may read the network is skipped,
     /// with a warning.
     ///
-    /// That search tracks the history and the crashed actors, and explores every delivery order, so
-    /// it can cost several times as much as liveness. Without [durations](Self::with_durations), it
-    /// needs the full search.
+    /// The search after stabilisation tracks the history and the crashed actors, and explores every
+    /// delivery order, so it can cost several times as much as liveness. Without
+    /// [durations](Self::with_durations), it needs the full search.
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
         let (mut covered, mut skipped) = (Vec::new(), Vec::new());
@@ -417,7 +418,7 @@ where
         self
     }
 
-    /// [`interchangeable_by`](Self::interchangeable_by) with Stateright's [`Rewrite`].
+    /// Calls [`interchangeable_by`](Self::interchangeable_by) with Stateright's [`Rewrite`].
     #[track_caller]
     pub fn interchangeable(self, actors: impl IntoIterator<Item = impl Into<Id>>) -> Self
     where
@@ -432,13 +433,13 @@ where
     }
 
     /// Declares that these actors differ only in their ids, as in `.interchangeable_by(0..3, |it|
-    /// it.state(|state, to| state.renamed(to)))`. The search by subsumption then visits one of the
-    /// states that differ only in which actor is which. Verdicts and worst-case times stay the
-    /// same. Each call adds a set of actors.
+    /// it.state(|state, to| state.renamed(to)))`. The search by subsumption then visits only one
+    /// state among those that are equal up to a permutation of `actors`. Verdicts and worst-case
+    /// times stay the same. Each call adds a set of actors.
     ///
-    /// The search checks that each step and each property is invariant under the permutations. If
-    /// one is not, the report names it, and the search runs again without symmetry. A large search
-    /// with more than six permutations checks the goals and the properties without a
+    /// The search checks that each step and each property is invariant under the permutations. If a
+    /// step or a property is not, the report names it, and the search runs again without symmetry.
+    /// A large search with more than six permutations checks the goals and the properties without a
     /// [scope](ModelCheck::invariant) only on a sample, and says so. At most 720 permutations are
     /// used.
     ///

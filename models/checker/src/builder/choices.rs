@@ -1,4 +1,4 @@
-//! The choices about the search of a user's model, from the builder and from flags.
+//! Holds the search options that a user sets through the builder or through flags.
 
 use std::time::Duration;
 

@@ -19,7 +19,7 @@ const BATCH: usize = 128;
 /// A slow run shows at most this many states.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the indexes of the selected targets, and keeps only their `downs` of the selected size.
+/// Returns the selected targets' indexes. Keeps only the sets in `downs` of the requested size.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -190,8 +190,8 @@ impl<'a> Collector<'a> {
             .add(title, is_violation, &course.moments)
     }
 
-    /// Returns the seed and the wait of each run whose goal was due. If one run loses its goal late,
-    /// all runs are repeated up to the horizon.
+    /// Returns the seed and the wait of each run whose goal was due. If a goal becomes false again
+    /// late in a run, all runs are repeated up to the horizon.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

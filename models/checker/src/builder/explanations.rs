@@ -31,7 +31,7 @@ const DECLARED: &str = "the properties and the boundary ignore the network (decl
                         on an empty and a full one)";
 
 impl<M: Checkable> Check<M> {
-    /// The fairness under which a run violates a property, and how to assume more.
+    /// Describes the fairness that a counterexample satisfies, and how to strengthen it.
     fn fairness_note(&self, report: &CheckReport) -> Vec<String> {
         let assumed = report.fairness.iter().map(|it| match it.strength {
             Strength::Weak => format!("{} (weak)", it.name),
@@ -78,7 +78,7 @@ impl<M: Checkable> Check<M> {
             if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
                 property.kind = kind;
             }
-            // Stateright accepts a goal that holds in every initial state.
+            // As in Stateright, `eventually` passes if its goal holds in every initial state.
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
             if property.name == SYMMETRIC {
                 (property.kind, property.vacuous) = ("reduction", false);
@@ -186,8 +186,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds a tip to the liveness verdicts of a model whose timers take turns despite their
-    /// durations.
+    /// Adds a tip to the first liveness verdict if the actors give their timers durations that the
+    /// check ignores.
     pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
@@ -200,7 +200,7 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds what a search from tuples or with durations has found.
+    /// Adds to `report` the `facts` that a search by subsumption or with durations has found.
     pub(super) fn explain_facts(
         &self,
         report: &mut Report,

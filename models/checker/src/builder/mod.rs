@@ -138,7 +138,7 @@ pub struct ModelCheck<M: Model> {
 }
 
 impl<M: Checkable> ModelCheck<M> {
-    /// The model with its own properties and the default fairness.
+    /// Prepares a check of `model` with its own properties and the default fairness.
     pub fn new(model: M) -> Self {
         Self {
             name: None,
@@ -208,8 +208,8 @@ impl<M: Checkable> ModelCheck<M> {
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds the invariant "no deadlock": each state has a step to another state, unless it
-    /// `is_final`. After [`actors`], a drop or a crash does not count as a step.
+    /// Adds the invariant "no deadlock": each state has a step to another state, unless `is_final`
+    /// accepts it. After [`actors`], a drop or a crash does not count as a step.
     ///
     /// # Panics
     ///
@@ -262,7 +262,7 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// [`symmetry_fn`](Self::symmetry_fn) with Stateright's [`Representative`].
+    /// Calls [`symmetry_fn`](Self::symmetry_fn) with Stateright's [`Representative`].
     pub fn symmetry(self) -> Self
     where
         M::State: Representative,
@@ -270,13 +270,13 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Visits one of the states that have the same representative, on one thread.
-    /// `--symmetry false` turns this off. So does a liveness property, because symmetry can hide a
-    /// cycle.
+    /// Visits only one state per representative, and uses one thread. Symmetry is turned off by
+    /// `--symmetry false`. It is also off if a liveness property is checked, because symmetry can
+    /// hide a cycle.
     ///
-    /// An added verdict checks that each state agrees with its representative on the state
-    /// properties and on the number of actions, and that their successors do. That detects many
-    /// wrong symmetries, but not all.
+    /// An additional verdict checks that each state and its representative agree on the state
+    /// properties and on the number of actions, and that their successors also agree. This check
+    /// detects many wrong symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self
@@ -289,7 +289,7 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Whether the search stops once every property has an example or a counterexample
+    /// Sets whether the search stops once every property has an example or a counterexample
     /// (`--stop-early`). A liveness property always needs the whole search.
     pub fn stop_early(mut self, stops: bool) -> Self {
         self.check.choices.flags.stop_early = Some(stops);
@@ -303,7 +303,7 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Stops the search after this time, unless `--time` is given. Open properties are undecided.
+    /// Stops the search after `time`, unless `--time` is given. Open properties stay undecided.
     pub fn time_limit(mut self, time: Duration) -> Self {
         self.check.choices.time_max = Some(time);
         self

@@ -1,4 +1,4 @@
-//! The hints and the switch of the search by rounds.
+//! Lets a user enable the search by rounds and give it hints.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -75,7 +75,7 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// If the search by rounds is selected, returns the check without the stable phase.
+    /// Returns the check without stabilisation, if the search by rounds is selected.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self
             .phases

@@ -40,7 +40,7 @@ const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or re
 pub struct Check<M: Model> {
     pub model: Arc<M>,
     pub properties: Vec<Property<M>>,
-    /// The assumptions that were added.
+    /// The fairness assumptions that the user added.
     pub fairness: Vec<Fairness<M>>,
     /// The least strength of the default assumptions; `None` if there are none.
     pub default_strength: Option<Strength>,
@@ -50,7 +50,7 @@ pub struct Check<M: Model> {
     pub choices: Choices,
     /// A search specialised for the model's types. It does not support symmetry.
     pub explore: Option<Explore<M>>,
-    /// The search from tuples. `scopes` says what it may assume about the properties.
+    /// The search by subsumption. `scopes` says what it may assume about the properties.
     pub reduce: Option<Reduce<M>>,
     pub scopes: Scopes,
     pub round_hints: Option<RoundHints>,
@@ -82,7 +82,7 @@ pub struct Phases<M: Model> {
     pub explore_timed: ExploreTimed<M>,
     pub orders_links: fn(&M) -> bool,
     pub has_durations: fn(&M) -> bool,
-    /// Whether the actors give their timers durations, whatever the check does with them.
+    /// Whether the actors give their timers durations, even if the check ignores the durations.
     pub sets_durations: fn(&M) -> bool,
     /// The kinds that properties had before they were restricted to the runs that stabilise.
     pub kinds: Vec<(&'static str, &'static str)>,
@@ -185,7 +185,7 @@ impl<M: Checkable> Check<M> {
         None
     }
 
-    /// The search from tuples, if the model and the settings allow it.
+    /// Runs the search by subsumption, if the model and `settings` allow it.
     fn reduced(
         &self,
         parts: Parts<'_, M>,
@@ -227,7 +227,7 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // In a model timed from its start, a skipped property has seen only the initial state.
+        // With `timed_from_start`, a skipped property was checked only in the initial state.
         let skipped = self
             .phases
             .iter()
@@ -267,7 +267,7 @@ impl<M: Checkable> Check<M> {
         (found, Ending { stopped, facts })
     }
 
-    /// The assumptions that these properties need.
+    /// Returns the fairness assumptions that `properties` need.
     fn assumptions(&self, properties: &[Property<M>]) -> Vec<Fairness<M>> {
         if !properties.iter().any(|p| p.condition.is_liveness()) {
             return Vec::new();
@@ -295,7 +295,7 @@ impl<M: Checkable> Check<M> {
         Some(view(&self.model, &self.actor_names))
     }
 
-    /// Adds the property that every check of liveness under partial synchrony has.
+    /// Adds `deliveries_end` to `properties` if liveness is checked under partial synchrony.
     fn with_deliveries_end(&self, mut properties: Vec<Property<M>>) -> Vec<Property<M>> {
         let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
         let phases = self.phases.as_ref().filter(|_| has_liveness);

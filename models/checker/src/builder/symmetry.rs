@@ -5,7 +5,7 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// The most successors with different representatives that one comparison follows.
+/// One comparison follows at most this many successors whose representatives differ.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {
@@ -32,7 +32,8 @@ pub fn is_symmetric<M: Checkable>(
 }
 
 impl<M: Checkable> Symmetry<M> {
-    /// Each state's action count and shown properties, sorted. A valid symmetry preserves them.
+    /// Returns, sorted, each state's action count and the properties for which it is a witness. A
+    /// valid symmetry preserves both.
     fn facts(&self, model: &M, states: &[M::State]) -> Vec<(usize, Vec<usize>)> {
         let facts = |state| {
             let mut actions = Vec::new();

@@ -1,4 +1,4 @@
-//! The end of an undecided run: how the search was growing, and the commands that would help.
+//! After an undecided run, reports how the search was growing and suggests commands to try.
 
 use clap::{ArgMatches, Command, ValueEnum};
 use itertools::Itertools;
@@ -22,7 +22,7 @@ use crate::search::memory_limit::MemoryLimit;
 /// The maximum number of bounds that the advice suggests lowering.
 const BOUNDS_MAX: usize = 2;
 
-/// The factor by which a command raises a limit.
+/// The factor by which a suggested command raises a limit.
 const MORE: usize = 4;
 
 /// An undecided search, with its reports of progress.
@@ -31,7 +31,7 @@ pub struct Undecided<'a> {
     pub matches: &'a ArgMatches,
     pub planned: &'a Planned<'a>,
     pub report: &'a Report,
-    /// Whether the run has no other instance.
+    /// Whether this instance is the only one in the run.
     pub is_alone: bool,
     pub samples: &'a [Progress],
 }
@@ -110,7 +110,7 @@ impl Undecided<'_> {
             .to_owned()
     }
 
-    /// The command that checks the instance with other flags, if they are valid.
+    /// Returns the command that checks the instance with `flags` added, if they are valid.
     fn changed(&self, flags: &str) -> Option<String> {
         let (entry, flags) = (self.planned.entry, FlagList::of_text(flags));
         let flags = self.given().with(&flags);

@@ -27,7 +27,7 @@ pub fn wants_swarm(flags: &ArgMatches) -> bool {
     given(flags, SWARM) == Some(&true)
 }
 
-/// The requested walks, and the seed of the first.
+/// Returns the requested walks, and the seed of the first walk.
 pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     let count: NonZeroU64 = *flags.get_one("seeds").expect("has a default");
     let steps: NonZeroU32 = *flags.get_one("steps").expect("has a default");
@@ -82,12 +82,11 @@ pub fn refuse_search_flags(
     }
 }
 
-/// The output format.
 pub fn format(matches: &ArgMatches) -> Format {
     *matches.get_one("format").expect("has a default")
 }
 
-/// The value of a flag that the command may lack.
+/// Returns the value of the flag `id`, or `None` if it is unset or the command has no such flag.
 pub fn given<'a, T: Clone + Send + Sync + 'static>(
     flags: &'a ArgMatches,
     id: &str,
@@ -209,7 +208,7 @@ pub fn of_run(line: &CommandLine, matches: &ArgMatches) -> Vec<String> {
     [names, arguments].concat()
 }
 
-/// The value of a flag of `check`. One after the model's name overrides one before it.
+/// Returns the value of `flag`. A value after the model's name overrides a value before the name.
 pub fn last_given<'a, T: Clone + Send + Sync + 'static>(
     check: &'a ArgMatches,
     flag: &str,
@@ -252,13 +251,11 @@ pub fn memory_max(matches: &ArgMatches) -> usize {
         .map_or(usize::MAX, |mebibytes| mebibytes.saturating_mul(1 << 20))
 }
 
-/// The time limit.
 pub fn time_max(matches: &ArgMatches) -> Option<Duration> {
     let seconds: Option<&NonZeroU64> = matches.get_one("time");
     seconds.map(|seconds| Duration::from_secs(seconds.get()))
 }
 
-/// The fingerprint width.
 pub fn fingerprint_bits(matches: &ArgMatches) -> FingerprintBits {
     match matches.get_one::<String>("fingerprint").map(String::as_str) {
         Some("128") => FingerprintBits::Bits128,
@@ -310,7 +307,7 @@ pub fn parameters(
     FlagList::given(entry, flags).with(&added).parsed(entry)
 }
 
-/// Refuses a flag of `explore` that is about one model, if the program has several.
+/// Refuses the flags of `explore` that need a model's name, if the program has several models.
 pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<(), UsageError> {
     let flag = match () {
         () if line.models.len() == 1 => return Ok(()),
@@ -324,7 +321,7 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
     )))
 }
 
-/// Replaces misleading suggestions for an unknown flag, such as `--deep`, which takes hours.
+/// Replaces clap's misleading tips for an unknown flag, such as to try `--deep`, which takes hours.
 pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {

@@ -1,4 +1,4 @@
-//! The cells of the matrices that `--deep` checks, each in a process of its own.
+//! Checks the matrix cells for `--deep`. Each cell runs in its own process.
 
 use std::ops::ControlFlow;
 
@@ -16,7 +16,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
-/// The default limit on the states of a cell, with which `--deep` takes a night.
+/// The default state limit of a cell. With this limit, `--deep` runs overnight.
 const STATES_MAX: usize = 3_000_000;
 
 /// At most this many cells that did not pass are printed.
@@ -29,10 +29,9 @@ enum Checked {
     Here(Box<Report>),
 }
 
-/// The results of cells.
 #[derive(Default)]
 pub struct Cells {
-    /// One for each cell that was checked.
+    /// The outcome of each cell that was checked.
     pub outcomes: Vec<Outcome>,
     /// The number of searches that reached the limit without a violation.
     pub cut_short: usize,

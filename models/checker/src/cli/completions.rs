@@ -14,7 +14,7 @@ use crate::families::entry::find;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 
-/// Runs the command. The matches are those of the whole command line.
+/// Runs `completions`. `matches` must cover the whole command line.
 pub fn run(
     line: &CommandLine,
     program: &Path,
@@ -37,7 +37,7 @@ fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, Us
     let models = line.models.iter().map(|model| model.name());
     models.chain([file]).try_for_each(require_plain_word)?;
     let generate = |name: &str| {
-        // The generator panics if a write fails, so it writes to memory.
+        // The generator panics if a write fails, so give it an in-memory buffer.
         let mut script = Vec::new();
         let mut command = with_names(line).name(&*name.to_owned().leak());
         clap_complete::generate(shell, &mut command, name, &mut script);

@@ -1,4 +1,4 @@
-//! The `coverage` command: a model's matrix of features and faults, and its generator.
+//! Implements `coverage`, which prints a model's feature matrix or generates its instances.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -163,7 +163,7 @@ impl<'a> JsonCell<'a> {
     }
 }
 
-/// Extends the array in a file, which need not exist. The file is unchanged if a check fails.
+/// Extends the covering array in `file`, which need not exist. A failed check leaves it unchanged.
 fn write(
     line: &CommandLine,
     entry: &dyn Entry,

@@ -22,7 +22,7 @@ pub fn run(
 ) -> Result<Outcome, UsageError> {
     let alone;
     let (entry, asked, flags) = match (matches.subcommand(), line.models) {
-        // The page has all models.
+        // The user named no model. Open the first model, because the page offers all of them.
         (None, [first, ..]) => {
             arguments::refuse_without_model(line, matches)?;
             alone = no_flags(*first);
@@ -39,7 +39,7 @@ pub fn run(
         let parameters = arguments::parameters(matches, entry, subject, flags)?;
         Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
     };
-    // The user has not chosen the actor model, so it must not cause an error.
+    // Ignore an error in opening the actor instance, because the user did not ask for it.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
     note_flags_of_check(entry, &opened, matches)?;
@@ -78,7 +78,7 @@ fn actor_instance(
         .map(Subject::Instance)
 }
 
-/// `explore` accepts the flags of `check`. Prints a note about those that do not affect the page.
+/// Prints a note about the flags of `check` that `explore` accepts but that do not affect the page.
 fn note_flags_of_check(
     entry: &dyn Entry,
     opened: &Opened,

@@ -87,7 +87,7 @@ fn wanted(
     };
     let mut positions: Vec<usize> = (0..claims.len()).collect();
     positions.retain(|position| names.contains(&claims[*position].name));
-    // An unexpected violation is the more interesting one.
+    // Put the properties that should hold first, because their violations matter more.
     positions.sort_by_key(|position| !claims[*position].expected);
     Ok(positions)
 }

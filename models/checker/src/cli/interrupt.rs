@@ -9,8 +9,8 @@ use std::time::Duration;
 use super::layout::{count, counted};
 use crate::reports::report::Outcome;
 
-/// The time that a run has for its own report. A large search may need longer to number or to
-/// free its states.
+/// The time that a run gets to print its report after Ctrl-C. A large search may need longer to
+/// number or to free its states.
 const GRACE: Duration = Duration::from_millis(700);
 
 /// Whether Ctrl-C was pressed.
@@ -55,7 +55,7 @@ pub fn listen() {
     }
 }
 
-/// Starts counting the searches of a run. Each checks one instance or mutant.
+/// Starts counting the searches of a run. Each search checks one instance or mutant.
 pub fn begin(noun: &'static str, total: usize) {
     let mut tally = tally();
     (tally.noun, tally.total, tally.finished) = (noun, total, 0);

@@ -1,4 +1,4 @@
-//! Reports as JSON lines. The reports' structs cannot gain fields, so titles are added here.
+//! Prints reports as JSON lines. Titles are added here, because the reports cannot gain fields.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ struct Titled<'a, T> {
     why_expected: Option<String>,
 }
 
-/// The fields of a `CheckReport` in their order, and those that were added.
+/// The fields of a `CheckReport` in their original order, plus the fields that it cannot gain.
 #[derive(Serialize)]
 struct Check<'a> {
     model: &'a str,

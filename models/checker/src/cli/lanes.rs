@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::channel;
 
 /// Runs `work` for each index below `count`, on `lanes` threads. `report` gets the results in the
-/// order of their indexes, until it breaks.
+/// order of their indexes, until it returns `ControlFlow::Break`.
 pub fn in_order<T: Send>(
     count: usize,
     lanes: usize,
@@ -51,7 +51,7 @@ mod tests {
 
     #[test]
     fn results_are_reported_in_order_until_the_report_breaks() {
-        // The first piece of work cannot end before the third has begun, so the second ends first.
+        // Item 0 cannot end before item 2 has begun, so item 1 ends first.
         let barrier = Barrier::new(2);
         let work = |index| {
             if [0, 2].contains(&index) {

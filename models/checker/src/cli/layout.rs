@@ -1,4 +1,4 @@
-//! Text and tables that fit the terminal. No word or number is ever broken.
+//! Lays out text and tables to fit the terminal. No word or number is ever broken.
 
 use std::fmt::{self, Display};
 use std::io::Write;
@@ -23,7 +23,7 @@ pub(super) fn width() -> usize {
 
 /// Prints a line on standard output. A closed pipe is not an error.
 pub fn print(text: &str) {
-    // The test harness captures only the macro's output.
+    // The test harness captures only the output of `println!`.
     if cfg!(test) {
         return println!("{text}");
     }

@@ -54,7 +54,7 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     format!("{}{next}", line(reports))
 }
 
-/// A model without assumptions to add is not built again.
+/// Whether `--liveness` would succeed. Builds the model only if it has assumptions to add.
 fn can_add_liveness(planned: &Planned<'_>) -> bool {
     let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
     !entry.liveness_assumptions(instance, flags).is_empty()

@@ -1,7 +1,7 @@
-//! The command line: parses, dispatches, and turns outcomes into exit statuses.
+//! Parses the command line, runs the command, and turns its outcome into an exit status.
 //!
-//! The status is 0 if every verdict is the expected one, 1 if one is not, 2 after a usage error,
-//! and 3 if a search or a property is left undecided.
+//! The status is 0 if all verdicts are expected, 1 if any verdict is unexpected, 2 after a usage
+//! error, and 3 if a search or a property is left undecided.
 
 use std::ffi::OsString;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The help of a model's command: its headline instances, and its parameters in groups.
+//! Builds the help of a model's command, which lists headline instances and grouped parameters.
 
 use clap::Command;
 use itertools::Itertools;

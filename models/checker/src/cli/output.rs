@@ -1,4 +1,4 @@
-//! Reports for people: instances, their verdicts, counterexamples and mutants.
+//! Prints instances, verdicts, counterexamples and mutants as human-readable text.
 
 use itertools::Itertools;
 
@@ -70,7 +70,7 @@ impl<'a> Printer<'a> {
         paragraph(&format!("{} {}: {bounds}.", report.model, report.instance));
     }
 
-    /// One instance: its bounds, its verdicts, its fairness and all counterexamples.
+    /// Prints the bounds, verdicts, fairness assumptions and counterexamples of one instance.
     pub fn instance(&self, report: &Report) {
         self.bounds(report);
         // An instance with changed parameters has another name, and its summary may not apply.
@@ -109,7 +109,7 @@ impl<'a> Printer<'a> {
         self.findings(report, |_| true);
     }
 
-    /// A row for each instance.
+    /// Prints a table with a row for each instance.
     pub fn searches(&self, reports: &[Report]) {
         let mut table = Table::new(["instance", "states", "generated", "verdicts", "s", "result"]);
         for report in reports {
@@ -125,7 +125,7 @@ impl<'a> Printer<'a> {
         print(&format!("Instances of {}:\n{table}\n", self.entry.name()));
     }
 
-    /// A row for each property and verdict, with the instances that have this verdict.
+    /// Prints a row for each property and verdict, which lists the instances with that verdict.
     pub fn properties(&self, reports: &[Report]) {
         let all = || {
             let reports = reports.iter();
@@ -155,7 +155,7 @@ impl<'a> Printer<'a> {
         print(&format!("Properties of {}:\n{table}\n", self.entry.name()));
     }
 
-    /// The fairness assumptions of the liveness properties.
+    /// Prints the fairness assumptions of the liveness properties.
     pub fn fairness(&self, reports: &[Report]) {
         let live = || reports.iter().filter(|report| report.has_liveness());
         let sets = live().map(|report| &report.fairness).unique();
@@ -178,8 +178,8 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Every unexpected verdict. If `with_expected`, also the shortest counterexample of each
-    /// expected violation.
+    /// Prints every unexpected verdict. If `with_expected` is true, also prints the shortest
+    /// counterexample of each expected violation.
     pub fn counterexamples(&self, reports: &[Report], with_expected: bool) {
         for report in reports {
             let is_wanted = |property: &PropertyReport| {
@@ -201,7 +201,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// A panic, every unexpected verdict, and the expected violations that `is_wanted` selects.
+    /// Prints any panic, the unexpected verdicts, and the expected violations `is_wanted` selects.
     fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
             paragraph(&format!("The model panicked: {}", panic.message));
@@ -231,7 +231,7 @@ impl<'a> Printer<'a> {
 
     /// Commands and addresses are never wrapped, so that they can be copied.
     fn link(&self, arguments: &[String], address: &str) {
-        // With its query, the link works in an Explorer that was started with any model.
+        // The query selects the model, so the link works whichever model the Explorer began with.
         let query = Selection::of_arguments(arguments).query();
         print(&format!(
             "  Explore: {} explore {}\n  Open:    {}",
@@ -241,13 +241,13 @@ impl<'a> Printer<'a> {
         ));
     }
 
-    /// The bounds of an instance, and its unexpected verdicts.
+    /// Prints the bounds of an instance, and its unexpected verdicts.
     pub fn violations(&self, report: &Report) {
         self.bounds(report);
         self.findings(report, |_| false);
     }
 
-    /// The result of random walks.
+    /// Prints the result of random walks.
     pub fn simulated(&self, report: &Report, seeds: Option<Seeds>) {
         let steps = report.states.generated;
         match report.instance == swarm::NAME && report.parameters == serde_json::json!({}) {
@@ -284,7 +284,7 @@ impl<'a> Printer<'a> {
         print("Liveness was not checked, because random walks cannot decide it.");
     }
 
-    /// One mutant, with its shortest counterexample. `flags` are those that changed its instance.
+    /// Prints a mutant and its shortest counterexample. `flags` are the overrides of its instance.
     pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (self.presentation.title(report.breaks), report.instance);
@@ -316,7 +316,7 @@ impl<'a> Printer<'a> {
     }
 }
 
-/// Prints the seeds of random walks. The walks end with the one that finds a violation.
+/// Prints the seeds of random walks. If a walk found a violation, it has the last seed.
 pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     let Some(Seeds {
         first_seed,
@@ -435,7 +435,7 @@ pub fn tables(added: &[AddedTable]) {
     }
 }
 
-/// A row for each mutant, and the number that were found.
+/// Prints a row for each mutant, and the number of mutants that were found.
 pub fn mutants(reports: &[MutantReport]) {
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
         let mut table = Table::new(["mutant", "instance", "steps", "s", "found"]);

@@ -1,4 +1,4 @@
-//! The part of a run that this process does.
+//! Selects this process's share of a sharded run, and frames its report.
 
 use std::hash::{DefaultHasher, Hasher};
 
@@ -47,7 +47,7 @@ impl Part {
         self.header.as_ref().map(|header| header.shard)
     }
 
-    /// This part's instances or mutants.
+    /// Returns the items of `all` that belong to this shard.
     pub fn deal<T>(&self, all: impl IntoIterator<Item = T>) -> Vec<T> {
         let Shard { index, count } = self.shard().unwrap_or(Shard { index: 1, count: 1 });
         let own = all.into_iter().skip(index as usize - 1);

@@ -23,14 +23,14 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// Whether it is a cell of a matrix. These come last in a plan.
+    /// Whether the instance is a cell of a feature matrix. Cells come last in a plan.
     pub is_cell: bool,
 }
 
 /// The instances to check, in order.
 pub struct Plan<'a> {
     pub instances: Vec<Planned<'a>>,
-    /// Whether it has all default instances of its models, with all their properties.
+    /// Whether the plan has all default instances of its models, with all their properties.
     pub is_whole: bool,
     /// The flags that `--liveness` has added.
     pub assumed: Option<Assumed>,
@@ -247,8 +247,8 @@ impl Planned<'_> {
 /// An error lists at most this many properties.
 const LISTED_MAX: usize = 40;
 
-/// The names of the properties whose name or title is `text`, or else contains it.
-/// Case is ignored.
+/// Returns the names of the properties whose name or title equals `text`. If there are none,
+/// matches `text` as a substring instead. Case is ignored.
 pub fn named_by(text: &str, known: &[NameAndTitle]) -> Option<Vec<&'static str>> {
     let wanted = text.trim().to_lowercase();
     let names = |is_match: &dyn Fn(String, String) -> bool| {

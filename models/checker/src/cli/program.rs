@@ -104,7 +104,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     ///
     /// # Panics
     ///
-    /// With the counterexamples, if the check does not pass.
+    /// If the check does not pass. The message has the counterexamples.
     #[track_caller]
     pub fn assert_properties(&self) -> CheckReport {
         let report = self.checked();
@@ -137,7 +137,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     }
 }
 
-/// Inserts the model's name after a command that takes one, unless it is already there.
+/// Inserts `name` after a command that takes a model's name, unless `name` is already there.
 fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
     let commands = [
         "check", "simulate", "explore", "draw", "list", "export", "report",

@@ -39,7 +39,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Begins to watch.
+    /// Starts showing the progress of the search that `what` names.
     pub fn start(what: String) -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let style = ProgressStyle::with_template("{spinner} {prefix}  {msg}")
@@ -58,7 +58,7 @@ impl Watch {
         }
     }
 
-    /// Names the phase of the following reports.
+    /// Sets the phase that later progress reports show.
     pub fn note_phase(&self, phase: &str) {
         phase.clone_into(&mut lock(&self.phase));
     }
@@ -93,7 +93,7 @@ impl Watch {
         }
     }
 
-    /// Removes the search's line, and returns its reports.
+    /// Removes the search's progress line, and returns the recorded progress samples.
     pub fn finish(self) -> Vec<Progress> {
         if let Some(bar) = self.bar {
             bar.finish_and_clear();

@@ -1,8 +1,8 @@
-//! `--shard I/N`: the part of a run that one job does, and the lines that frame its JSON report.
+//! Implements `--shard I/N`, which splits a run among jobs and frames each job's JSON report.
 //!
 //! Instances and mutants are dealt round-robin, because neighbours have similar sizes. Seeds are
 //! split into contiguous ranges. A JSON report is a [`Frame::Begin`], the usual lines, and a
-//! [`Frame::End`], so `merge` needs no run and detects a job that was killed.
+//! [`Frame::End`], so `merge` repeats no search and detects a job that was killed.
 
 use std::fmt::{self, Display};
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! The summary at the end of a run: headline properties of each model, and the totals.
+//! Prints the summary at the end of a run, with each model's headline properties and the totals.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::reports::ending::Stop;
 use crate::reports::presentation::{Headline, Presentation};
 use crate::reports::report::Outcome;
 
-/// The summary is laid out for this many columns, also on a wider terminal.
+/// The summary is laid out for this many columns, even on a wider terminal.
 const WIDTH_MAX: usize = 80;
 
 /// A headline property with the verdict of this run.
@@ -41,7 +41,7 @@ impl<'a> Judged<'a> {
                     continue;
                 }
                 let shown = match Shown::of(report, property) {
-                    // The unexpected verdict may be that of a reduction on which this one depends.
+                    // A reduction that this property depends on may have failed its check.
                     Shown::Holds if report.outcome() == Outcome::NotAsExpected => Shown::Undecided,
                     shown => shown,
                 };
@@ -153,7 +153,7 @@ pub fn legend(all: &[&dyn Entry]) {
     }
 }
 
-/// The line of the property that models share, if this run checked it.
+/// Returns the summary line of `Presentation::shared`, if this run checked that property.
 fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     let judged = checked.iter().filter_map(|&(entry, reports)| {
         let presentation = entry.presentation();
@@ -182,7 +182,7 @@ fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[Report]) {
             (first.shown, next.shown) == (Shown::Holds, Shown::Holds)
                 && next.bounds(&presentation) == bounds
         };
-        // Safety and liveness share a line if it would otherwise be repeated.
+        // A safety and a liveness property share a line if their lines would read the same.
         let other_kind = judged.next_if(|next| {
             holds_alike(next) && next.kind != first.kind && next.text() == first.text()
         });

@@ -79,7 +79,7 @@ impl<'a> ShortSwarm<'a> {
         })
     }
 
-    /// Continues after the first batch, with a child process for each further one.
+    /// Runs the batches that follow the first batch, each in a child process.
     fn add_batches(
         &mut self,
         batches: usize,

@@ -33,7 +33,6 @@ pub const SHARD: &str = "shard-of-run";
 pub const ALLOWED_HOSTS: &str = "allowed-hosts";
 pub const STATERIGHT: &str = "stateright-page";
 
-/// The whole command line.
 pub fn command(line: &CommandLine) -> Command {
     let mut flags = Vec::from(search_flags());
     flags.retain(|flag| {
@@ -146,13 +145,13 @@ pub fn search_flags() -> [Arg; 11] {
     ]
 }
 
-/// Whether a command or one of its subcommands already has a flag with the same name.
+/// Whether `command` or one of its subcommands has a flag with the same long name as `flag`.
 pub fn has_flag(command: &Command, flag: &Arg) -> bool {
     (command.get_arguments()).any(|own| own.get_long() == flag.get_long())
         || (command.get_subcommands()).any(|command| has_flag(command, flag))
 }
 
-/// Whether a model or an added command has a flag with the same name, which takes precedence.
+/// Whether a model or an added command has its own flag named like `flag`. That flag prevails.
 fn is_taken(line: &CommandLine, flag: &Arg) -> bool {
     let added = line.commands.iter().map(|added| added.command());
     let mut commands = (line.models.iter().map(|model| model_command(*model))).chain(added);
@@ -245,7 +244,7 @@ fn check(line: &CommandLine) -> Command {
     with_checked_models(line, check.args(&flags), &flags)
 }
 
-/// A command that checks all models or one. The model's command also takes these arguments.
+/// Lets `command` check all models or a named one. Each model's subcommand also takes `arguments`.
 fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let check = command
         .subcommand_value_name("MODEL")
@@ -377,7 +376,7 @@ fn draw(line: &CommandLine) -> Command {
     with_models(line, draw, &arguments)
 }
 
-/// A command that opens a model, or a mutant, and takes these arguments.
+/// Gives `command` a subcommand for each model, which can open a mutant and takes `arguments`.
 fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
         let model = model_command(*entry).arg(instance_argument()).arg(
@@ -396,9 +395,9 @@ fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Comma
         .subcommands(line.models.iter().map(model))
 }
 
-/// A model by its name, with a flag for each of its parameters.
+/// Builds the subcommand of a model, with a flag for each of its parameters.
 fn model_command(entry: &dyn Entry) -> Command {
-    // Adding the flags overwrites the description, so set it afterwards.
+    // Adding the flags overwrites the description, so set the description afterwards.
     with_parameters(entry)
         .about(entry.summary())
         .visible_aliases(entry.presentation().alias)
@@ -464,7 +463,7 @@ fn coverage() -> Command {
         )
 }
 
-/// Whether the program has `coverage`. A command of its own with the same name takes precedence.
+/// Whether the built-in `coverage` is offered. An added command of that name replaces it.
 pub fn offers_coverage(line: &CommandLine) -> bool {
     (line.models.iter()).any(|model| !model.features().is_empty())
         && !(line.commands.iter()).any(|added| added.command().get_name() == COVERAGE)

@@ -87,7 +87,7 @@ impl Shown {
     }
 }
 
-/// The sentence on why a property is violated, if that is expected.
+/// Returns the sentence that explains an expected violation of `property`.
 pub fn why_expected(
     presentation: &Presentation,
     report: &Report,

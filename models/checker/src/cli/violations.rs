@@ -8,7 +8,7 @@ use super::verdict::Shown;
 use crate::families::entry::Entry;
 use crate::properties::Progress;
 
-/// An expected violation is announced only by a search that takes this long.
+/// An expected violation is announced only if the search takes at least this long.
 const LONG: Duration = Duration::from_secs(1);
 
 /// The violations of one check.

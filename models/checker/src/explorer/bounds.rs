@@ -1,8 +1,8 @@
 //! Finds the actions that a bound disables.
 //!
 //! A model does not say why an action is missing. This module therefore changes one parameter at a
-//! time, replays the run, and compares the enabled actions. That works for any model, and it shows
-//! that the suggested value enables the action.
+//! time, replays the run, and compares the enabled actions. This method works for any model, and
+//! shows that the suggested value enables the action.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -38,7 +38,7 @@ struct Change {
 #[derive(Serialize)]
 pub struct Bound {
     changes: Vec<Change>,
-    /// The address of the relaxed model, and of the same run in it.
+    /// The URL query of the relaxed model. `run` encodes the same run in that model.
     query: String,
     run: String,
     actions: Vec<Disabled>,
@@ -52,7 +52,7 @@ struct Disabled {
 }
 
 impl Change {
-    /// The next higher number, or each other choice.
+    /// Returns the changes to try: the next higher number, or every other choice of `parameter`.
     fn of(parameter: &Parameter) -> Vec<Self> {
         let values = match &parameter.value {
             Value::Number(number) => {
@@ -146,7 +146,7 @@ impl Exhibit {
                 actions,
             })
         };
-        // A relaxed model may panic where the chosen one does not.
+        // A relaxed model may panic even if the user's model does not.
         let bounds = relaxations.iter();
         Ok((bounds.filter_map(|it| catch_unwind(AssertUnwindSafe(|| bound(it))).ok()?)).collect())
     }

@@ -1,6 +1,6 @@
 //! Free play: a model whose bounds are lifted, and whose runs are shown a few states at a time.
 //!
-//! It is the checker's own model with other parameters, which [`FreePlay`] gives.
+//! Free play uses the same model as the checker, with the parameters that [`FreePlay`] gives.
 
 use itertools::Itertools;
 use serde::Serialize;
@@ -56,7 +56,7 @@ impl Free {
         Ok((Opened { about, exhibit }, Self { selection, play }))
     }
 
-    /// Whether the user cannot change this flag.
+    /// Whether free play fixes `flag`, so that the user cannot change it.
     pub fn fixes(&self, flag: &str) -> bool {
         pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
     }
@@ -72,14 +72,14 @@ pub struct WindowState {
     #[serde(flatten)]
     state: ShownState,
     scene: Option<Scene>,
-    /// One for each of the next actions.
+    /// The intervention, if any, of each action in `state.next`.
     interventions: Vec<Option<Intervention>>,
     /// The limit of the model that the run has reached.
     limit: Option<&'static str>,
 }
 
 impl Exhibit {
-    /// The states of a part of a run, except for the first `skipped`.
+    /// Returns the states of the partial run `part`, without the first `skipped` states.
     pub(super) fn window(&self, part: &Run<ErasedModel>, skipped: usize) -> Vec<WindowState> {
         let arrivals = steps(part).map(|(from, action, _)| Some((from, action)));
         let arrivals = [None].into_iter().chain(arrivals);

@@ -99,7 +99,7 @@ impl Opened {
         let Ok(mut states) = self.itf_states(&twice) else {
             return false;
         };
-        // The action that leads to the cycle is not a part of it.
+        // The action that leads to the cycle is not part of the cycle.
         states[start][ACTION_TAKEN] = states[end][ACTION_TAKEN].clone();
         let mut states: Vec<Json> = states.into_iter().map(Json::from).collect();
         states.iter_mut().for_each(sort_unordered);
@@ -238,7 +238,7 @@ mod tests {
     use crate::reports::opened::About;
     use crate::search::quotient::Quotient;
 
-    /// Three symmetric processes pass a token around. The state is its holder.
+    /// Three symmetric processes pass a token around. The state is the token's holder.
     struct Ring;
 
     impl Model for Ring {
@@ -258,7 +258,7 @@ mod tests {
         }
     }
 
-    /// The kind of the cycle, and the loop.
+    /// Exports `run`, and returns the trace's `#meta.cycle` and `loop` fields.
     fn exported<M: Checkable>(model: fn() -> M, run: &str) -> Json {
         let claimed = move || Claimed {
             model: model(),

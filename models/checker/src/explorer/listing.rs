@@ -1,4 +1,4 @@
-//! The lists of models: `/api/models`, and the cards of the front page.
+//! Lists the models for `/api/models` and for the cards of the front page.
 
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ pub fn listed(model: &dyn Entry) -> Value {
     })
 }
 
-/// A model on the front page. Its `query` opens free play, if the model has it.
+/// Returns the front-page card of `model`. The card's `query` opens free play if it is offered.
 pub fn card(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter().map(|tour| {
         let texts = tour.runs.iter().flat_map(|run| &run.texts);

@@ -1,4 +1,4 @@
-//! The Explorer: a model in the browser, state by state.
+//! The Explorer shows a model in the browser, one state at a time.
 //!
 //! Its page draws the cluster, and shows each process's state, each property and the enabled
 //! actions. It needs no network. Stateright's own Explorer is at `/stateright/`.

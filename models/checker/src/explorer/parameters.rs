@@ -1,4 +1,4 @@
-//! A model's parameters, for the page's form.
+//! Describes a model's parameters for the form on the Explorer's page.
 
 use clap::Arg;
 use serde::Serialize;
@@ -12,7 +12,7 @@ use crate::families::selection::{Selection, parser};
 pub struct Parameter {
     /// The flag, including its leading dashes.
     pub flag: String,
-    /// The heading of its group, if the model puts it in one.
+    /// The heading of the parameter's group, if the parameter belongs to a group.
     group: Option<&'static str>,
     help: String,
     pub value: Value,

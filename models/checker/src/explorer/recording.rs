@@ -42,7 +42,7 @@ impl RecordedPage {
     ) -> Result<(), NoSuchRun> {
         let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
-        // The reader cannot leave the run. The picture needs only to know the possible deliveries.
+        // A recorded page cannot take other actions, so keep only the deliveries for the picture.
         for (state, picture) in run.states.iter_mut().zip(&mut scenes) {
             let all = state.next.drain(..).zip(picture.interventions.drain(..));
             let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);
@@ -66,7 +66,7 @@ impl RecordedPage {
         self.tour = Some(tour);
     }
 
-    /// The page. `back` is the relative URL of the page that links to it.
+    /// Returns the page's HTML. `back` is the relative URL of the page that links to this page.
     pub fn html(self, back: &str) -> String {
         let data = json_line(&json!({ "back": back, "runs": self.runs, "tour": self.tour }));
         // A model's text must not end the script element.

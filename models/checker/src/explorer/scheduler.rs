@@ -12,12 +12,12 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, InFlight, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
-/// In free play, a link that cannot deliver loses the messages beyond this many.
+/// In free play, a link that cannot deliver keeps this many messages and loses the rest.
 const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Class {
-    /// Deliveries, disk writes, and the actions of models that do not classify theirs.
+    /// Deliveries, disk writes, and actions that the model does not classify.
     Work,
     Request,
     Timer,
@@ -56,7 +56,7 @@ pub struct Scheduler<'a> {
 }
 
 impl Scheduler<'_> {
-    /// Takes at most `steps` steps, and evaluates the safety properties at each.
+    /// Takes at most `steps` steps, and evaluates the safety properties after each step.
     pub fn play(&mut self, mut state: ErasedState, steps: usize) -> Played {
         let (mut actions, mut halt) = (Vec::new(), None);
         while halt.is_none() && actions.len() < steps {
@@ -153,8 +153,8 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether a step begins a violation. Free play continues through the expected ones, because a
-    /// weakly consistent object violates a dozen guarantees by design.
+    /// Whether a step begins a violation. Free play continues through expected violations, because
+    /// a weakly consistent object violates a dozen guarantees by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

@@ -25,7 +25,6 @@ pub struct Searches {
     worst_cases: Mutex<BTreeMap<&'static str, Duration>>,
 }
 
-/// A background search.
 #[derive(Default)]
 pub struct Search {
     claim: Option<usize>,
@@ -71,7 +70,7 @@ impl Searches {
         })
     }
 
-    /// Starts a search of all states, or one that ends when this property is decided.
+    /// Starts a search. If `claim` is given, it ends once the property at that index is decided.
     pub fn start(self: &Arc<Self>, claim: Option<usize>, limits: Limits) -> Arc<Search> {
         let search = Arc::new(Search {
             claim,

@@ -68,7 +68,7 @@ pub struct Server {
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
     /// Each model's item of `/api/models`, computed on first use.
     listed: Vec<OnceLock<String>>,
-    /// The latest search. One runs at a time.
+    /// The latest search. Only one search runs at a time.
     search: Mutex<Option<Arc<Search>>>,
     front: Front,
     limits: Limits,
@@ -151,7 +151,7 @@ impl Server {
         }
     }
 
-    /// All models, or only the one with this name.
+    /// Lists all models, or only the model called `name`.
     fn listed(&self, name: Option<String>) -> Result<Response, Refused> {
         let only = name.map(|name| find(self.models, &name)).transpose()?;
         let models = self.models.iter().zip(&self.listed);
@@ -201,7 +201,7 @@ impl Server {
         }
     }
 
-    /// The model that a query selects, or else the first.
+    /// Returns the model that `query` selects, or `self.first` if it names no model.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
         let is_free = match query_value(query, "play").as_deref() {
             None => false,
@@ -299,14 +299,14 @@ fn refuse_free_play(exhibition: &Exhibition) -> Result<(), Refused> {
     }
 }
 
-/// The value of a key of the query, if it has the key.
+/// Parses the value of `key` in `query`. Returns `None` if the key is absent.
 fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T>, Refused> {
     let invalid = |text| Refused(400, format!("invalid {key} “{text}”: expected {expected}"));
     let value = query_value(query, key).map(|text| text.parse().map_err(|_| invalid(text)));
     value.transpose()
 }
 
-/// The states of a run of free play from step `from` on.
+/// Responds with the states of a free-play run, starting at the query's step `from`.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
     // A liveness property's status depends on the steps before the window.
     if exhibition.free.is_none() {
@@ -321,7 +321,7 @@ fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<
         return Err(Refused(400, why));
     }
     let exhibit = &exhibition.opened.exhibit;
-    // The step to the first state needs the state before it.
+    // Start one step early, because describing a step needs the state before that step.
     let part = exhibition.follow(numbers, from.saturating_sub(1))?;
     json_response(&json!({
         "states": exhibit.window(&part, from.min(1)),
@@ -385,7 +385,7 @@ fn methods(path: &str) -> &'static [&'static str] {
     }
 }
 
-/// The path in Stateright's Explorer, if the request is for it.
+/// Returns the path to forward to Stateright's Explorer, or `None` if `path` belongs elsewhere.
 fn stateright_path(path: &str) -> Option<&str> {
     let below = path.strip_prefix("/stateright");
     let below = below.filter(|path| path.starts_with('/'));

@@ -60,14 +60,14 @@ impl Site {
     ///
     /// # Errors
     ///
-    /// If it cannot be printed.
+    /// If the address cannot be printed.
     pub fn announce(&self) -> Result<(), ServeError> {
         let mut output = io::stdout();
         let printed = writeln!(output, "{}", self.url()).and_then(|()| output.flush());
         printed.map_err(ServeError::Output)
     }
 
-    /// Serves a model until the process ends. The user can also open those of `models`.
+    /// Serves `first` until the process ends. The user can also open any model in `models`.
     ///
     /// Requests with a foreign `Host` or `Origin` are refused.
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {

@@ -1,5 +1,5 @@
-//! The graph of states, laid out by dagre: all states of a small instance, and otherwise those
-//! around the current one.
+//! Lays out the state graph with dagre. The graph has all states of a small instance. For a larger
+//! instance, it has only the states near the current state.
 
 use dagre::graph::{Graph, GraphOptions};
 use dagre::layout::types::LabelPos;
@@ -51,7 +51,7 @@ struct Node {
     messages: Option<usize>,
     /// The positions of the invariants that the state violates.
     violates: Vec<usize>,
-    /// Whether some of its transitions are missing.
+    /// Whether the graph omits some of this state's transitions.
     is_cut_off: bool,
     centre: (f64, f64),
     size: (f64, f64),

@@ -207,7 +207,7 @@ fn an_actor_model_can_be_explored_too() {
     assert_eq!(wakes.expect("there is a step").states.len(), 2);
 }
 
-/// A cycle of four states, with an exit from the first.
+/// A cycle of four states, with an exit from the first state.
 struct Square;
 
 impl Model for Square {
@@ -391,7 +391,7 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
         "this model has no sequence diagram"
     );
     assert_eq!(get("nowhere").0, 404);
-    // The model is in no list, so its titles are its names.
+    // The model is served without an `Entry`, so each title is the property's name.
     assert_eq!(
         get("api/subject").1["claims"][0],
         serde_json::json!({

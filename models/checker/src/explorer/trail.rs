@@ -1,5 +1,5 @@
-//! Follows runs incrementally. A run of free play has thousands of steps, and each request for it
-//! differs from the previous one only at its end.
+//! Follows runs incrementally. A run of free play has thousands of steps, and each request names a
+//! run that differs from the previous request's run only at the end.
 
 use std::sync::Mutex;
 

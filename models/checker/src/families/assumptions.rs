@@ -1,4 +1,4 @@
-//! The flags that `--liveness` adds to a check, and a check's flags as text.
+//! Chooses the flags that `--liveness` adds to a check, and converts flags to and from text.
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Command};
@@ -47,13 +47,13 @@ impl FlagList {
         self.0.iter().any(|(own, _)| own == name)
     }
 
-    /// The flags that `other` does not give.
+    /// Returns the flags of `self` whose names are not in `other`.
     pub fn without(&self, other: &Self) -> Self {
         let kept = self.0.iter().filter(|(name, _)| !other.has(name));
         Self(kept.cloned().collect())
     }
 
-    /// Adds flags, which replace those of the same name.
+    /// Returns the flags of both lists. If both have a flag, the value in `other` applies.
     pub fn with(&self, other: &Self) -> Self {
         Self([self.without(other).0, other.0.clone()].concat())
     }
@@ -101,7 +101,7 @@ pub(super) fn conflict(
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,
-    /// Why the model's preferred method does not apply, if another takes its place.
+    /// Why the model's preferred method does not apply, if another method is used instead.
     pub fallback: Option<String>,
 }
 
@@ -109,7 +109,7 @@ pub struct Assumed {
 ///
 /// # Errors
 ///
-/// If the model has no such property, or none with the given flags.
+/// If the model has no liveness property, or has none that is compatible with `flags`.
 pub fn for_liveness(
     entry: &dyn Entry,
     instance: &str,

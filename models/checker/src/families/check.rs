@@ -22,7 +22,7 @@ pub trait AnyModel {
     /// Searches for a violation of `mutant.breaks`. `self` must be the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport;
 
-    /// Like [`check`](Self::check), with all settings. By default it uses only their options.
+    /// Like [`check`](Self::check), with all settings. By default it uses only `settings.options`.
     fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
         self.check(named, engine, &settings.options)
     }
@@ -33,8 +33,8 @@ pub trait AnyModel {
         self.check_with(named, engine, settings).into()
     }
 
-    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
-    /// options.
+    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only
+    /// `settings.options`.
     fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
         self.check_mutant(mutant, &settings.options)
     }
@@ -188,7 +188,7 @@ where
     check_by_settings(named, build, engine, &settings, describe, finally)
 }
 
-/// [`check_and`] with all settings.
+/// Like [`check_and`], but takes `Settings` instead of `Options`.
 #[doc(hidden)]
 pub fn check_by_settings<M: Checkable, T>(
     named: Named,
@@ -221,7 +221,7 @@ where
     check_mutant_by_settings(mutant, claimed, &options.clone().into(), describe)
 }
 
-/// [`check_mutant`] with all settings.
+/// Like [`check_mutant`], but takes `Settings` instead of `Options`.
 #[doc(hidden)]
 pub fn check_mutant_by_settings<M>(
     mutant: &MutantSummary,
@@ -239,7 +239,7 @@ where
     run(&request, parts, describe, search).into_mutant(mutant)
 }
 
-/// [`check_mutant`] with another search of the same model.
+/// Like [`check_mutant`], but the caller supplies the search.
 #[doc(hidden)]
 pub fn check_mutant_by<'a, M>(
     mutant: &MutantSummary,

@@ -85,7 +85,7 @@ pub trait Entry: Sync {
         ""
     }
 
-    /// The model of the default instance, with these flags in command-line syntax.
+    /// Builds the default instance's model with `_flags`, which are in command-line syntax.
     ///
     /// # Errors
     ///
@@ -118,7 +118,7 @@ pub trait Entry: Sync {
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError>;
 
-    /// Like [`check`](Self::check), with all settings. By default it uses only their options.
+    /// Like [`check`](Self::check), with all settings. By default it uses only `settings.options`.
     ///
     /// # Errors
     ///
@@ -159,8 +159,8 @@ pub trait Entry: Sync {
     fn check_mutant(&self, mutant: &str, options: &Options<'_>)
     -> Result<MutantReport, UsageError>;
 
-    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only their
-    /// options.
+    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only
+    /// `settings.options`.
     ///
     /// # Errors
     ///
@@ -178,8 +178,8 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// Looks for a violation of `mutant.breaks` in `mutant.instance`, whose parameters `flags`
-    /// override. The flags are written as on the command line.
+    /// Looks for a violation of `mutant.breaks` in `mutant.instance`, modified by `flags`. The
+    /// flags are written as on the command line.
     ///
     /// # Errors
     ///
@@ -210,7 +210,7 @@ pub trait Entry: Sync {
     fn open(&self, subject: Subject<'_>, flags: &ArgMatches) -> Result<Opened, UsageError>;
 }
 
-/// A model's flags, parsed from a command line that gives none.
+/// Returns the result of parsing an empty command line for `entry`.
 pub fn no_flags(entry: &dyn Entry) -> ArgMatches {
     entry
         .flags(Command::new(entry.name()))
@@ -232,7 +232,7 @@ pub fn parsed_flags(entry: &dyn Entry, flags: &str) -> Result<ArgMatches, UsageE
 ///
 /// # Errors
 ///
-/// If there is none.
+/// If no model has that name or alias.
 pub fn find(models: &[&'static dyn Entry], name: &str) -> Result<&'static dyn Entry, UsageError> {
     let known = || models.iter().map(|model| model.name());
     let found = models.iter().find(|model| model.name() == name);

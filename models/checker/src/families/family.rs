@@ -63,9 +63,9 @@ pub trait Family: Sync {
     /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
-    /// The flags that `check --liveness` may add, for parameters that may still be invalid. Every
-    /// flag needs a value. The check takes the first choice with which the model has a liveness
-    /// property, and adds nothing if it has one already. The user's flags take precedence.
+    /// Returns the alternative sets of flags that `check --liveness` may add. The parameters may
+    /// still be invalid. Every flag needs a value. If the model has no liveness property yet, the
+    /// check adds the first set that enables such a property. The user's flags take precedence.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
         Vec::new()
     }
@@ -169,8 +169,8 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// Whether its tables give the verdicts. If so, `check MODEL` prints them instead of a list of
-    /// properties.
+    /// Whether `tables` shows the verdicts. If so, `check MODEL` prints the tables instead of a
+    /// list of properties.
     const TABULATES_REFUTED: bool = false;
 
     /// Titles, bounds and headline properties. By default, people see names and parameters.
@@ -197,7 +197,7 @@ fn choose<F: Family>(
     Ok(chosen)
 }
 
-/// [`choose`] with a user's flags. An error says which of its flags come from the instance.
+/// Like [`choose`], for a user's flags. An error says which conflicting flags the instance set.
 fn choose_for_user<F: Family>(
     family: &F,
     name: &str,

@@ -11,11 +11,11 @@ use crate::search::Settings;
 
 /// This type is public for `quorate-models`, and may change in any release.
 pub struct FixedInstance {
-    /// Its name, its summary and the parameters that reports show.
+    /// The instance's name and summary, and the parameters that reports show.
     pub listed: InstanceSummary,
-    /// Builds its model.
+    /// Builds the instance's model.
     pub model: Box<dyn Fn() -> Box<dyn AnyModel>>,
-    /// The command that has its other sizes and its mutants.
+    /// The command that checks other sizes of this model, and its mutants.
     pub command: String,
 }
 

@@ -18,16 +18,16 @@ pub struct Instance<P> {
     pub name: &'static str,
     /// The purpose of the instance, in a line.
     pub summary: &'static str,
-    /// The flags that distinguish it from the default parameters, if it was written as flags.
+    /// The flags that override the default parameters, if the instance was written as flags.
     pub flags: String,
-    /// Whether it is checked when no instance is named.
+    /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
     /// The instance's parameters.
     pub parameters: P,
 }
 
 impl<P> Instance<P> {
-    /// An instance that is checked when none is named.
+    /// Creates an instance that is checked by default.
     pub fn new(name: &'static str, summary: &'static str, parameters: P) -> Self {
         Self {
             name,
@@ -56,7 +56,7 @@ impl<P: Serialize> Instance<P> {
 /// A model's released parameters `P`, extended by the parameters `X`.
 ///
 /// A released struct with only public fields cannot gain a field. Declare new parameters in a
-/// `#[non_exhaustive]` struct `X`, which can, and use `Extended<P, X>` as the family's
+/// `#[non_exhaustive]` struct `X`, which can grow, and use `Extended<P, X>` as the family's
 /// [`Parameters`](crate::entry::Family::Parameters). The flags of both parts form one list, and
 /// their fields form one JSON object. `X::default()` should select the released behaviour.
 ///
@@ -228,14 +228,14 @@ pub fn read_placements(text: &'static str) -> Vec<Placement> {
     headings.map(heading).map(placement).collect()
 }
 
-/// The name of the default instance. If no instance has this name, it selects the first one.
+/// The name of the default instance. If no instance has this name, the first instance is used.
 pub const DEFAULT: &str = "default";
 
-/// The instance of this name.
+/// Returns the instance called `name`.
 ///
 /// # Errors
 ///
-/// If there is none.
+/// If `instances` has no such instance.
 pub fn instance<P>(
     model: &str,
     name: &str,

@@ -1,4 +1,4 @@
-//! Named instances and mutants of a model, and the function that checks one: [`request::run`].
+//! Defines the named instances and mutants of a model. [`request::run`] checks them.
 
 pub(crate) mod assumptions;
 pub mod check;

@@ -41,12 +41,13 @@ pub struct Request<'a> {
     pub engine: Engine,
     /// The limits, and the selected properties.
     pub settings: Settings<'a>,
-    /// The property that a mutant must violate. The check ends there, and reports no other.
+    /// The property that a mutant must violate. The check reports only this property, and ends at
+    /// its first violation.
     pub target: Option<&'static str>,
 }
 
 impl<'a> Request<'a> {
-    /// Decides the selected properties of an instance.
+    /// Creates a request to decide the selected properties of an instance.
     pub fn instance(named: Named, engine: Engine, settings: Settings<'a>) -> Self {
         Self {
             named,
@@ -56,7 +57,7 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// Looks for the violation that exposes a mutant.
+    /// Creates a request to look for the violation that exposes a mutant.
     pub fn mutant(mutant: &MutantSummary, mut settings: Settings<'a>) -> Self {
         settings.properties = None;
         settings.options.stop_at = Some(mutant.breaks);
@@ -82,7 +83,7 @@ pub struct Report {
     /// `None` if the search was exhausted.
     pub(crate) stop: Option<Stop>,
     subsumption: Option<Subsumption>,
-    /// The liveness properties that hold from every tuple.
+    /// The liveness properties that hold whichever tuple the system stabilises in.
     pub settled: Vec<Settled>,
     /// The liveness properties that hold with the timers' durations.
     pub worst_cases: Vec<WorstCase>,
@@ -92,11 +93,11 @@ pub struct Report {
     pub timing: Option<&'static str>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
-    /// How far a search by rounds has got, or why it was not used.
+    /// How far a search by rounds progressed, or why it was not used.
     pub rounds: Option<String>,
     /// A run and its growing parts, if the search stopped because its depth kept growing.
     pub growth: Vec<String>,
-    /// The length of the counterexample to the target.
+    /// The number of steps in the counterexample to `Request::target`.
     steps: Option<usize>,
     walks_taken: Option<u64>,
 }
@@ -132,7 +133,7 @@ impl Report {
         self.check.note_subsumption(tuples, is_merged);
     }
 
-    /// Records that a liveness property holds from every tuple.
+    /// Records that a liveness property holds whichever tuple the system stabilises in.
     pub fn note_settled(&mut self, settled: Settled) {
         let mut verdicts = self.check.properties.iter_mut();
         if let Some(verdict) = verdicts.find(|it| it.name == settled.property) {
@@ -203,7 +204,7 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
-        // A verdict that is added after the search, such as a reduction's, has only a description.
+        // A verdict added after the search, such as a reduction's, has a `RunReport` but no `Run`.
         let described_steps = counterexample.as_ref().map(|run| run.steps.len());
         MutantReport {
             model: mutant.model,
@@ -237,7 +238,7 @@ impl Deref for Report {
     }
 }
 
-/// For a model or an entry that implements only the released methods.
+/// Converts the report of a model or an entry that implements only the released methods.
 impl From<CheckReport> for Report {
     fn from(check: CheckReport) -> Self {
         Self {
@@ -257,7 +258,7 @@ impl From<CheckReport> for Report {
     }
 }
 
-/// The result of a search, or of random walks with their number.
+/// The result of a search or of random walks. The second field counts the walks, if any.
 pub type Searched<M> = (Exploration<M>, Option<u64>);
 
 /// Performs a check. `search` visits the model's states, and `describe` puts a run into words.
@@ -299,7 +300,7 @@ pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
     report
 }
 
-/// [`run`] with the request's engine and properties. `inspect` sees the result with its types.
+/// Calls [`run`] with the request's engine and properties. `inspect` receives the typed result.
 pub fn run_model<M: Checkable>(
     request: &Request<'_>,
     mut claimed: Claimed<M>,

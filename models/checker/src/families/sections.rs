@@ -4,7 +4,7 @@ use super::entry::Entry;
 use super::features::declared;
 use crate::reports::listed::InstanceSummary;
 
-/// A model's instances, by importance. Each is in one section.
+/// A model's instances, grouped by importance. Each instance is in exactly one section.
 pub struct Sections {
     /// The headline instances, in the order of the model's presentation.
     pub headline: Vec<InstanceSummary>,
@@ -15,7 +15,7 @@ pub struct Sections {
 }
 
 impl Sections {
-    /// `instances` are those of the entry.
+    /// Groups `instances`, which must belong to `entry`.
     pub fn of(entry: &dyn Entry, instances: Vec<InstanceSummary>) -> Self {
         let (names, rows) = (
             entry.presentation().headline_instances,

@@ -1,4 +1,4 @@
-//! The choice of a model, an instance or a mutant, and parameters, as a URL encodes it.
+//! Encodes the user's choice of model, instance, mutant and parameters as a URL query.
 //!
 //! A parameter keeps the dashes of its flag, so that it cannot collide with a key of the API:
 //! `model=raft&instance=crash&--servers=5`.
@@ -113,7 +113,7 @@ impl Selection {
         (pairs.map(|(key, value)| format!("{}={}", encoded(key), encoded(value)))).join("&")
     }
 
-    /// The same selection, with this value in place of the flag's.
+    /// Returns the selection with `flag` set to `value`.
     #[must_use]
     pub fn with(mut self, flag: &str, value: &str) -> Self {
         self.flags.retain(|(other, _)| other != flag);
@@ -125,7 +125,6 @@ impl Selection {
         Subject::named(self.instance.as_deref(), self.mutant.as_deref())
     }
 
-    /// Parses the flags.
     pub fn matches(&self, entry: &dyn Entry) -> Result<ArgMatches, UsageError> {
         let arguments = self.flags.iter().map(|(flag, value)| match value.as_str() {
             "" => flag.clone(),
@@ -133,7 +132,7 @@ impl Selection {
         });
         let matches = parser(entry).try_get_matches_from(arguments);
         matches.map_err(|error| {
-            // The paragraphs after the first describe the command line.
+            // Keep only the error's first paragraph, because the rest is command-line usage.
             let text = error.to_string();
             let cause = text.lines().take_while(|line| !line.is_empty());
             let cause = cause.map(str::trim).join(" ");

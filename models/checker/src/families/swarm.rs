@@ -21,7 +21,7 @@ pub const NAME: &str = "swarm";
 
 /// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).
 fn flags(declaration: &str, seed: u64) -> String {
-    // The walk itself draws from the same seed.
+    // Fork the generator, because the walk itself draws from the same seed.
     let mut random = Rng::with_seed(seed).fork();
     let mut values = BTreeMap::new();
     for (kind, flags) in declaration.lines().filter_map(|line| line.split_once(": ")) {
@@ -48,7 +48,7 @@ fn flags(declaration: &str, seed: u64) -> String {
 }
 
 /// Takes the walks, and returns a report with the number of walks taken. The report is that of the
-/// first walk that finds a violation, or else the sum of all.
+/// first walk that finds a violation, or else the sum of all walks' reports.
 ///
 /// # Errors
 ///
@@ -148,7 +148,7 @@ fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum
 }
 
-/// The state that the threads of a swarm share. Seeds are offsets from the first.
+/// The state that the threads of a swarm share. Seeds are offsets from the first seed.
 struct Swarm<'a> {
     entry: &'a dyn Entry,
     settings: &'a Settings<'a>,

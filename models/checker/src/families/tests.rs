@@ -9,7 +9,7 @@ use crate::reports::report::{Engine, RunReport};
 use crate::search::model_stepper::explore;
 use crate::search::{Options, Settings, Walks};
 
-/// Counts from 0 to 9, and panics on reaching its own number.
+/// Counts from 0 to 9, and panics when the count reaches `self.0`.
 struct Counter(u8);
 
 impl Model for Counter {

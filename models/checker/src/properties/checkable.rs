@@ -1,4 +1,4 @@
-//! The bounds on the types of a model.
+//! Defines the trait bounds that a model's types must satisfy.
 
 use std::fmt::Debug;
 use std::hash::Hash;

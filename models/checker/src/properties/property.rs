@@ -11,7 +11,7 @@ use stateright::Model;
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
 
-/// The check of the symmetry that a user declares.
+/// The name of the property that checks a user's declared symmetry.
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 

@@ -156,7 +156,7 @@ pub enum Answer {
 pub struct Verdict<M: Model> {
     /// The property.
     pub property: Property<M>,
-    /// Whether it holds.
+    /// Whether the property holds.
     pub answer: Answer,
     /// Whether the property holds vacuously, which does not count as a pass. A liveness property is
     /// vacuous if its trigger never occurs without its goal. *Always* is vacuous if the model has
@@ -168,7 +168,7 @@ pub struct Verdict<M: Model> {
 }
 
 impl<M: Model> Verdict<M> {
-    /// The verdict on a property with this witness, if any.
+    /// Derives the verdict on `property` from `witness` and `is_decided`.
     pub(crate) fn new(property: Property<M>, witness: Option<Run<M>>, is_decided: bool) -> Self {
         let example = property.condition.witness_is_example();
         let answer = match witness {
@@ -221,7 +221,7 @@ pub struct Exploration<M: Model> {
     pub progress: Progress,
     /// Why the search ended.
     pub end: End,
-    /// A verdict for each property, in their order.
+    /// A verdict for each property, in the order of the properties.
     pub verdicts: Vec<Verdict<M>>,
     /// The number of stored transitions between distinct states. It is 0 without liveness
     /// properties.

@@ -12,8 +12,8 @@ use super::{Condition, Fairness, Property, Run, Strength, class_of};
 type ClassName = (usize, u64);
 
 /// Checks that a run of the model is an example or a counterexample of the property. The witness of
-/// a step property may end with a stuttering step, by an action that the model lists without a next
-/// state.
+/// a step property may end with a stuttering step, whose action is listed by the model but has no
+/// next state.
 ///
 /// # Errors
 ///
@@ -60,7 +60,7 @@ where
     }
 }
 
-/// An action without a next state that, as a stuttering step, is a witness of a step property.
+/// Finds an action that has no next state and whose stuttering step is a witness of `property`.
 pub(crate) fn stuttering_witness<M: Model<Action: Clone>>(
     model: &M,
     property: &Property<M>,
@@ -95,7 +95,7 @@ where
             .any(|action| model.next_state(from, action).as_ref() == Some(to))
 }
 
-/// The fairness classes that are enabled in a state. If a target is given, only steps to it count.
+/// Returns the fairness classes enabled in `state`. If `next` is given, only steps to `next` count.
 fn classes<M: Model>(
     model: &M,
     fairness: &[Fairness<M>],
@@ -197,7 +197,7 @@ pub(crate) enum Treated {
     PutOffForEver,
 }
 
-/// How repeating `cycle` forever treats each assumption. Its first and last states must be equal.
+/// Classifies each assumption on a run that repeats `cycle`, which must end in its first state.
 pub(crate) fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
 where
     M: Model,

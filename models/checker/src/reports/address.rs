@@ -17,7 +17,7 @@ pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
 ///
 /// # Panics
 ///
-/// If it is not a run of this model.
+/// If `run` is not a run of `model`.
 pub fn address_of_run<M>(address: &str, model: &M, run: &Run<M>) -> String
 where
     M: Model,
@@ -45,7 +45,7 @@ impl RunNumbers {
     ///
     /// # Panics
     ///
-    /// If it is not a run of this model.
+    /// If `run` is not a run of `model`.
     pub fn of<M>(model: &M, run: &Run<M>) -> Self
     where
         M: Model<State: PartialEq, Action: Clone + PartialEq>,
@@ -162,10 +162,10 @@ pub enum NoSuchRun {
     /// An action is out of range. The fields are the step and the action's index.
     #[error("step {0} has no action {1}: the run may be from another instance or version")]
     Step(usize, usize),
-    /// No action at this step has this text.
+    /// No enabled action has the requested text. The fields are the step and the text.
     #[error("step {0} has no action “{1}”: use the exact text that the Explorer shows")]
     Action(usize, String),
-    /// The run does not return to the state after this step.
+    /// The run does not return to the start of its cycle. The field counts the steps before it.
     #[error("the run has no such cycle: it does not end in the state after step {0}")]
     Cycle(usize),
 }

@@ -1,4 +1,4 @@
-//! The fields in which two values differ.
+//! Finds the fields in which two values differ.
 
 use std::fmt::Debug;
 

@@ -1,4 +1,4 @@
-//! The status of each property at each state of a run.
+//! Computes the status of each property at each state of a run.
 
 use serde::Serialize;
 use stateright::Model;

@@ -1,4 +1,4 @@
-//! How a search ended, and its reduction.
+//! Records how a search ended and which reduction it used.
 //!
 //! The released [`CheckReport`](super::report::CheckReport) cannot gain a field, so it stores these
 //! facts only as text. The `of_released` functions parse that text for programs that have only such
@@ -53,7 +53,7 @@ impl Stop {
 }
 
 impl Display for Stop {
-    /// Completes "The search stopped".
+    /// Writes the rest of the sentence "The search stopped".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Search(end) => f.write_str(&end.stopped().unwrap_or_default()),
@@ -75,13 +75,13 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// The names of its verdict, without and with merging.
+    /// The names of the subsumption verdict: first without merging, then with merging.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
-    /// The name and the reason of its verdict.
+    /// The name and the reason of the subsumption verdict.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

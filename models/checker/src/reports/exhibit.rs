@@ -108,8 +108,8 @@ pub struct FoundVerdict {
     pub vacuous: bool,
     /// The number of states that the search had visited when it reported this verdict.
     pub states: usize,
-    /// The run to a counterexample or an example, as text of [`RunNumbers`]. A liveness property
-    /// that holds with durations has its worst run.
+    /// The run to a counterexample or an example, as text of [`RunNumbers`]. For a liveness
+    /// property that holds with durations, this is the slowest run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<String>,
 }
@@ -124,7 +124,7 @@ pub struct Exhibit {
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// One for each item of [`ShownState::next`].
+    /// The intervention, if any, of each item of [`ShownState::next`].
     pub interventions: Vec<Option<Intervention>>,
 }
 
@@ -257,7 +257,7 @@ impl Exhibit {
         })
     }
 
-    /// [`Exhibit::new`] with another search of the same model.
+    /// Like [`Exhibit::new`], but the caller supplies the search.
     #[doc(hidden)]
     pub fn with_search<M>(
         claimed: Claimed<M>,
@@ -284,7 +284,7 @@ impl Exhibit {
         )
     }
 
-    /// [`Exhibit::with_search`] for a model that has other owners.
+    /// Like [`Exhibit::with_search`], for a model that is shared through an `Arc`.
     pub(crate) fn of_shared<M: Checkable>(
         model: Arc<M>,
         properties: Vec<Property<M>>,
@@ -324,7 +324,7 @@ impl Exhibit {
         })
     }
 
-    /// Whether the run with this address is a witness of the property with this name.
+    /// Whether the run at `address` is a witness of the property named `property`.
     #[doc(hidden)]
     pub fn confirms(&self, property: &str, address: &str) -> bool {
         let (model, properties, fairness) = self.claimed.parts();
@@ -346,7 +346,7 @@ impl Exhibit {
         claims.collect()
     }
 
-    /// A run, state by state.
+    /// Replays the run that `numbers` encodes, and describes each of its states.
     ///
     /// # Errors
     ///

@@ -1,4 +1,4 @@
-//! The end of a counterexample: the parts of its states that break the property.
+//! Finds the parts of a counterexample's states that explain the violation.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -21,8 +21,8 @@ fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
     parts(state).filter(|part| !part[0].starts_with(NETWORK))
 }
 
-/// The facts of a counterexample. An invariant has none here, because only its model knows which
-/// parts of the final state it reads.
+/// Returns the facts that explain a counterexample. There are none for an invariant, because only
+/// the model knows which parts of the final state the invariant reads.
 pub(super) fn of<M: Model>(
     model: &M,
     property: &Property<M>,

@@ -1,11 +1,11 @@
-//! The diagnosis of a long run: the steps that recur, and the parts of the state that never repeat.
+//! Diagnoses a long run by listing its recurring steps and the parts of its state that grow.
 
 use itertools::Itertools;
 
 use super::facts::parts;
 use super::run::{RunReport, listed};
 
-/// The most distinct steps that are listed.
+/// The diagnosis lists at most this many distinct actions.
 const ACTIONS_MAX: usize = 30;
 
 /// A part counts as growing if it averages at least one new value per this many steps.
@@ -44,7 +44,7 @@ fn actions(run: &RunReport) -> Vec<String> {
     .collect()
 }
 
-/// Two values of each part that grows. The first column of the state names its parts.
+/// Shows two values of each growing part of the state. A part's name is in its first column.
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

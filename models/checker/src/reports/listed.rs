@@ -12,9 +12,9 @@ pub struct InstanceSummary {
     pub instance: &'static str,
     /// The instance's purpose, in a line.
     pub summary: &'static str,
-    /// The flags that distinguish it from the default parameters, if it was written as flags.
+    /// The flags that override the default parameters, if the instance was written as flags.
     pub flags: String,
-    /// Whether it is checked when no instance is named.
+    /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
     /// The instance's parameters.
     pub parameters: serde_json::Value,

@@ -1,4 +1,4 @@
-//! Results and runs without the model's types: as data, text and diagrams.
+//! Represents results and runs as data, text and diagrams, independently of the model's types.
 
 pub(crate) mod actors;
 pub(crate) mod address;

@@ -32,12 +32,12 @@ pub struct Presentation {
     /// may span several indented lines. Its key is `MODEL: PROPERTY`, or else `PROPERTY`, or else
     /// `MODEL`.
     pub reasons: &'static str,
-    /// The properties in the summary. A model with at most one gets a single line.
+    /// The properties in the summary. A model with at most one headline gets a single line.
     pub headlines: Vec<Headline>,
-    /// A property that several models share. The summary gives it one line after the last of them,
-    /// which must have several headlines. In its text, `{models}` stands for the models with the
-    /// worst verdict, and `{program}` for the program's name. The line has the bounds of the last
-    /// model.
+    /// A property that several models share. The summary gives it one line after the last such
+    /// model, which must have several headlines. In its text, `{models}` stands for the models with
+    /// the worst verdict, and `{program}` for the program's name. The line has the bounds of the
+    /// last model.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
@@ -48,14 +48,14 @@ pub struct Presentation {
     pub actor_instance: Option<&'static str>,
     /// The instances that `list`, `--help` and the Explorer show first.
     pub headline_instances: Vec<&'static str>,
-    /// The groups of parameters in `--help` and in the Explorer, with the main one first. Each is
-    /// a heading, and flags without dashes that are separated by spaces. A flag belongs to the
-    /// first group that has it, and flags that the model lacks are ignored.
+    /// The groups of parameters in `--help` and in the Explorer, with the main one first. Each has
+    /// a heading and a space-separated list of flags without dashes. A flag belongs to the first
+    /// group that has it, and flags that the model lacks are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// The Explorer's free play of an instance or a mutant, given its parameters. Without it, the
-    /// Explorer offers only bounded instances.
+    /// Returns the free-play settings of an instance or a mutant, given its parameters. If this is
+    /// `None`, the Explorer offers only bounded instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
-    /// The instance on which the front page's card bases free play, if not the default one.
+    /// The instance that the front page opens for free play. `None` means the default instance.
     pub free_play_instance: Option<&'static str>,
 }
 
@@ -115,8 +115,8 @@ impl Presentation {
             .find_map(below)
     }
 
-    /// The position of a flag's group, and its position in that group. Flags without a group come
-    /// last.
+    /// Returns the index of `flag`'s group, and the index of `flag` within that group. Flags
+    /// without a group come last.
     pub(crate) fn rank_of_parameter(&self, flag: &str) -> (usize, usize) {
         let flag = flag.trim_start_matches('-');
         let mut groups = self.parameter_groups.iter().enumerate();
@@ -168,7 +168,7 @@ impl Headline {
         }
     }
 
-    /// Shows the bounds of this instance. The default is the one with the most states.
+    /// Shows the bounds of `instance`. The default is the instance with the most states.
     #[must_use]
     pub fn with_bounds_of(self, instance: &'static str) -> Self {
         Self {

@@ -155,10 +155,10 @@ impl PanicReport {
 pub struct PropertyReport {
     /// The property's name.
     pub name: &'static str,
-    /// Its kind: always, sometimes, every step, some step, eventually, leads to, infinitely often,
-    /// eventually always, reduction.
+    /// The property's kind: always, sometimes, every step, some step, eventually, leads to,
+    /// infinitely often, eventually always, reduction.
     pub kind: &'static str,
-    /// Whether it was expected to hold.
+    /// Whether the property was expected to hold.
     pub expected: bool,
     /// Whether the property holds. `None` if it is undecided.
     pub holds: Option<bool>,
@@ -231,7 +231,7 @@ pub struct MutantReport {
 pub struct AddedTable {
     /// The sentence above the table.
     pub heading: String,
-    /// The names of its columns.
+    /// The names of the columns.
     pub columns: Vec<&'static str>,
     /// The rows, each with one cell per column.
     pub rows: Vec<Vec<Cell>>,
@@ -524,7 +524,7 @@ mod tests {
         let exit_code = |report: CheckReport| report.outcome().exit_code();
         assert_eq!(exit_code(report(true, true, Some(true))), 0);
         assert_eq!(exit_code(report(true, true, Some(false))), 1);
-        // A property that is expected to be violated holds.
+        // The property holds, although a violation was expected.
         assert_eq!(exit_code(report(true, false, Some(true))), 1);
         // A counterexample counts even if the search is incomplete.
         assert_eq!(exit_code(report(false, true, Some(false))), 1);

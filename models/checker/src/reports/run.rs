@@ -1,4 +1,4 @@
-//! A run of a model in words.
+//! Describes a run of a model in words.
 
 use std::fmt::Debug;
 
@@ -10,11 +10,11 @@ use super::words::words;
 use crate::properties::Run;
 use crate::properties::validate::steps;
 
-/// The end of an event in which a full link loses a message.
+/// The suffix of the event text that reports a message lost on a full link.
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
 
-/// The text of a longer run has only its first and its last [`SHOWN_OF_LONG`] steps.
+/// A run with more steps than this shows only its first and its last [`SHOWN_OF_LONG`] steps.
 const STEPS_MAX: usize = 2000;
 const SHOWN_OF_LONG: usize = 20;
 
@@ -23,7 +23,7 @@ const SHOWN_OF_LONG: usize = 20;
 pub struct RunReport {
     /// The initial state, as lines of text.
     pub initial: Vec<String>,
-    /// Its steps.
+    /// The steps, in order.
     pub steps: Vec<StepReport>,
     /// For an infinite run, the number of steps before its cycle. The remaining steps repeat
     /// forever. If there are none, the run stutters in its last state.
@@ -97,7 +97,7 @@ impl RunReport {
                 continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
-            // No action causes the loss on a full link, so the run would be puzzling without it.
+            // Always show a loss on a full link, because no action of the run explains it.
             let events =
                 (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
             lines.extend(events.map(|event| format!("       {event}")));

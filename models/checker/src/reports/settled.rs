@@ -1,4 +1,5 @@
-//! The details of a liveness property that holds from every tuple (a state without its messages).
+//! Describes a liveness property that holds whichever tuple the system stabilises in. A tuple is a
+//! state without its messages.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 

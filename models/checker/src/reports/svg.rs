@@ -21,20 +21,20 @@ impl Svg {
         write!(self.0, "</{name}>").expect("a string takes everything");
     }
 
-    /// An element without content.
+    /// Writes an element without content.
     pub fn leaf(&mut self, name: &str, attributes: &[Attribute<'_>]) {
         self.start(name, attributes);
         self.0.push_str("/>");
     }
 
-    /// An element with text.
+    /// Writes an element with text.
     pub fn text(&mut self, name: &str, attributes: &[Attribute<'_>], content: &str) {
         self.open(name, attributes);
         self.0.push_str(&escaped(content));
         self.close(name);
     }
 
-    /// The document.
+    /// Returns the document's text.
     pub fn finish(self) -> String {
         self.0
     }
@@ -66,7 +66,7 @@ pub(crate) fn escaped(text: &str) -> String {
     escaped
 }
 
-/// Shapes, each with its class, at points `(x, y)`.
+/// Each of these methods draws a shape with the CSS class `class`. Points are `(x, y)`.
 impl Svg {
     /// A straight line.
     pub fn line(&mut self, class: &str, (x1, y1): (i32, i32), (x2, y2): (i32, i32)) {

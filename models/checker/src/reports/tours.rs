@@ -11,7 +11,7 @@ use serde::Serialize;
 pub struct Tour {
     /// The tour's name in URLs.
     pub name: &'static str,
-    /// Its title.
+    /// The tour's title.
     pub title: &'static str,
     /// The runs.
     pub runs: Vec<GuidedRun>,
@@ -20,7 +20,7 @@ pub struct Tour {
 /// One run of a tour, with its commentary.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct GuidedRun {
-    /// The instance's name. For a mutant, `None` selects the instance that exposes it.
+    /// The instance's name. For a mutant, `None` selects the instance that exposes the mutant.
     pub instance: Option<&'static str>,
     /// The mutant's name, if this is a run of a mutant.
     pub mutant: Option<&'static str>,

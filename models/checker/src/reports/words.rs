@@ -71,7 +71,7 @@ const SHORT: usize = 40;
 
 /// A value in words: its debug output without Rust's syntax.
 pub fn words(value: &(impl Debug + ?Sized)) -> String {
-    /// Compiled once, and not for each type of value.
+    /// This inner function is not generic, so it is compiled only once.
     fn of_any(value: &dyn Debug) -> String {
         Tree::of(value).to_string()
     }
@@ -246,7 +246,7 @@ fn embedded(text: &str) -> Option<(usize, usize)> {
     })
 }
 
-/// The text between quotation marks, if these are at both ends and nowhere else.
+/// Strips the quotation marks from `text`, if it has them at both ends and nowhere else.
 fn quoted(text: &str) -> Option<&str> {
     let inside = text.strip_prefix('"')?.strip_suffix('"')?;
     let mut is_escaped = false;
@@ -333,7 +333,7 @@ impl Display for Tree {
             } => (name.as_str(), *brackets, parts),
         };
         let (open, close) = match brackets {
-            // A struct reads like a variant.
+            // Print a struct with parentheses, like a tuple variant.
             Brackets::Curly if !name.is_empty() => ('(', ')'),
             Brackets::Curly => ('{', '}'),
             Brackets::Round => ('(', ')'),

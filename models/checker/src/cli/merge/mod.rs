@@ -46,7 +46,6 @@ fn escaped(text: &str) -> String {
     escaped
 }
 
-/// A whole run.
 struct Merged {
     /// The first shard's header.
     header: Header,
@@ -67,7 +66,7 @@ impl Merged {
         let searches = rounds.sorted_by_key(|(round, _)| *round);
         let mut searches = searches.map(|(_, search)| search).collect_vec();
         let outcome = if header.work == Work::MutantWalks {
-            // The unsharded walks end with the first one that finds the mutant or panics.
+            // Without shards, the walks stop as soon as a walk finds the mutant or panics.
             let is_undecided = |search: &Search| search.outcome == Outcome::NotExhausted;
             searches = (searches.into_iter().take_while_inclusive(is_undecided)).collect();
             searches.last().map(|search| search.outcome)
@@ -104,7 +103,7 @@ fn require_same_run(one: &ShardReport, other: &ShardReport) -> Result<(), String
     ))
 }
 
-/// `shards` are sorted, and belong to one run.
+/// Checks that each shard occurs exactly once. `shards` must be sorted and belong to one run.
 fn require_each_once(shards: &[ShardReport]) -> Result<(), String> {
     let mut pairs = shards.iter().tuple_windows();
     if let Some((one, other)) = pairs.find(|(a, b)| a.header.shard == b.header.shard) {

@@ -13,7 +13,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// The complete report of one shard.
 pub struct ShardReport {
-    /// The file and line where it begins.
+    /// The file and line where the report begins.
     place: String,
     pub header: Header,
     pub searches: Vec<Search>,
@@ -33,7 +33,7 @@ impl Display for ShardReport {
     }
 }
 
-/// The shards in a file, of which there is at least one.
+/// Reads the shard reports in the file at `path`. On success, there is at least one report.
 pub fn file(path: &Path) -> Result<Vec<ShardReport>, String> {
     if path == Path::new("-") {
         return shards("standard input", &mut stdin().lock());

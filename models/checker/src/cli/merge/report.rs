@@ -1,4 +1,4 @@
-//! A merged run for people: every unexpected or undecided result, and the totals.
+//! Prints the totals of a merged run, and every unexpected or undecided result.
 
 use serde::Deserialize;
 

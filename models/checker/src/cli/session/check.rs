@@ -210,7 +210,7 @@ impl Session<'_> {
     }
 
     /// Checks instances, logs each verdict immediately, and prints the JSON reports in order. After
-    /// each instance, `so_far` receives all reports up to that one.
+    /// each instance, `so_far` receives all reports so far.
     pub fn check_instances(
         &self,
         instances: &[&Planned<'_>],
@@ -303,7 +303,7 @@ fn check_with_diagnosis(
     planned.check(engine, settings)
 }
 
-/// The reports of each model that has any. They are in the order of the models.
+/// Groups `reports`, which must be in the order of `models`. Omits models without reports.
 fn by_model<'a>(
     models: &[&'a dyn Entry],
     reports: &'a [Report],

@@ -31,7 +31,7 @@ impl Session<'_> {
         let watch = Watch::start(format!("{} mutant {name}", entry.name()));
         let progress = |progress: &Progress| watch.report(progress);
         let mut settings = self.settings(&progress);
-        // A mutant may violate other properties before the one that must find it.
+        // A mutant may violate other properties before it violates its target property.
         settings.fails_fast = false;
         let report = check(&settings);
         watch.finish();

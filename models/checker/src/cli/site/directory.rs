@@ -20,7 +20,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates the directory if necessary. Refuses one that holds anything but a report.
+    /// Creates the directory if necessary. Fails if the directory holds anything but a report.
     pub fn open(path: &Path) -> Result<Self, UsageError> {
         fs::create_dir_all(path).map_err(|error| unusable(path, &error))?;
         let mut files = fs::read_dir(path).map_err(|error| unusable(path, &error))?;
@@ -38,7 +38,7 @@ impl Directory {
         Ok(directory)
     }
 
-    /// A name that is new in the folder, and that is safe in paths and URLs.
+    /// Returns a name that is unused in `folder`, and safe in paths and URLs.
     pub fn unique_name(&mut self, folder: &str, wanted: &str) -> String {
         let words = wanted.split(|c: char| !c.is_ascii_alphanumeric());
         let mut stem = words.filter(|word| !word.is_empty()).join("-");

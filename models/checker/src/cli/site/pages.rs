@@ -29,7 +29,7 @@ pub struct ModelPages<'a> {
     pub entry: &'static dyn Entry,
     pub folder: String,
     pub reports: &'a [Report],
-    /// One for each report.
+    /// One row for each item of `reports`.
     pub instances: Vec<InstanceRow>,
     /// The file and the title of each tour.
     pub tours: Vec<(String, &'static str)>,

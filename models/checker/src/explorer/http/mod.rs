@@ -20,7 +20,7 @@ pub use request::Request;
 pub use response::Response;
 use semantics::{Methods, Route};
 
-/// Further connections wait in the operating system's queue.
+/// Connections beyond this limit wait in the operating system's queue.
 const CONNECTIONS_MAX: usize = 32;
 /// The time in which a client must send its request, and accept each part of the response.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -54,7 +54,7 @@ pub fn serve(listener: &TcpListener, methods: Methods, route: &Route<'_>) -> ! {
 fn exchange(mut stream: &TcpStream, methods: Methods, route: &Route<'_>) -> io::Result<()> {
     stream.set_write_timeout(Some(PATIENCE))?;
     let mut input = BufReader::new(Timed(stream, Instant::now() + PATIENCE));
-    // Browsers open spare connections. One that stays idle gets no response.
+    // Browsers open spare connections. An idle connection gets no response.
     if input.fill_buf()?.is_empty() {
         return Ok(());
     }

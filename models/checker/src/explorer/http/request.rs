@@ -57,8 +57,8 @@ impl Request {
         elements.filter(|element| !element.is_empty()).collect()
     }
 
-    /// Reads a request and discards its body. Even a refused request has its method, if it has a
-    /// request line. `output` receives the interim response to `Expect`.
+    /// Reads a request and discards its body. Sets `method` even for a refused request, if there is
+    /// a request line. `output` receives the interim response to `Expect`.
     pub(super) fn read(&mut self, input: &mut dyn BufRead, output: &mut dyn Write) -> Parsed<()> {
         let line = self.read_request_line(input)?;
         let [method, target, version] = line.split(' ').collect::<Vec<_>>()[..] else {
@@ -210,7 +210,7 @@ fn is_authority(text: &str) -> bool {
     }
 }
 
-/// Replaces `line` with the next line, without its end. Returns `false` if the limit cuts it off.
+/// Reads the next line into `line`, without its terminator. Returns `false` if the limit cuts it.
 fn read_line(input: &mut io::Take<&mut dyn BufRead>, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
     input.read_until(b'\n', line)?;

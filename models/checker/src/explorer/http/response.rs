@@ -1,4 +1,4 @@
-//! A response, and its bytes on the wire.
+//! Builds an HTTP response and writes it to the connection.
 
 use std::io::{self, Write};
 use std::time::SystemTime;

@@ -2,10 +2,10 @@
 
 use super::{Request, Response};
 
-/// The methods of a path, among `GET` and `POST`. The path need not exist.
+/// Returns which of `GET` and `POST` a path allows. The path need not exist.
 pub type Methods = fn(&str) -> &'static [&'static str];
 
-/// Responds to a request that has one of the methods of its path. `GET` must have no effects.
+/// Responds to a request whose method is allowed for its path. `GET` must have no effects.
 pub type Route<'a> = dyn Fn(&Request) -> Response + Sync + 'a;
 
 /// The methods that the server recognises. Others are not implemented for any path.

@@ -1,8 +1,8 @@
 //! Stateright's own Explorer, proxied through Quorate's server.
 //!
-//! Stateright serves the page and steps the model. It gets no properties, because its search cannot
-//! decide liveness, its runs are not shortest, and it rebuilds them for each request. Quorate's
-//! search supplies the verdicts instead.
+//! Stateright serves the page and steps the model. It is given no properties, because its search
+//! cannot decide liveness, its runs are not shortest, and it rebuilds them for each request.
+//! Quorate's search supplies the verdicts instead.
 
 use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! A model as Stateright's page shows it: with Quorate's words and sequence diagrams.
+//! Wraps a model so that Stateright's page shows Quorate's descriptions and sequence diagrams.
 
 use std::sync::Arc;
 

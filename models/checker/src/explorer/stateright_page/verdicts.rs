@@ -1,4 +1,4 @@
-//! The results of Quorate's search, in the JSON of Stateright's Explorer.
+//! Converts the results of Quorate's search to the JSON of Stateright's Explorer.
 
 use itertools::Itertools;
 use serde_json::{Value, json};
@@ -28,7 +28,7 @@ impl Listed<'_> {
         ["always", "sometimes"].contains(&self.0.kind)
     }
 
-    /// The nearest of Stateright's three kinds.
+    /// Returns the closest of Stateright's three kinds of property.
     fn expectation(&self) -> &'static str {
         match self.0.kind {
             "always" | "every step" => "Always",

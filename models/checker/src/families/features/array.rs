@@ -1,4 +1,4 @@
-//! The generator's result: the covering array, and what it learned about the other cells.
+//! Holds the generator's result: the covering array, and its findings about the other cells.
 
 use std::fmt::Write;
 
@@ -30,9 +30,9 @@ pub struct Array {
     pub rows: Vec<Row>,
     /// The cells whose features first occur together at a size beyond the base, with that size.
     pub larger: Vec<Combination>,
-    /// The cells whose features occur together in no run, by an exhaustive search at each size.
+    /// The cells whose features never occur together, as an exhaustive search at each size showed.
     pub apart: Vec<Combination>,
-    /// The cells for which the search found no such run before it reached its limit.
+    /// The cells whose search reached its limit before finding a run with all their features.
     pub not_found: Vec<Combination>,
     /// The required cells that no instance within the limit covers.
     pub too_large: Vec<Combination>,

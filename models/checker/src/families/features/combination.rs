@@ -8,7 +8,7 @@ pub struct Combination {
     pub fault: Option<usize>,
     /// Whether liveness is checked as well as safety.
     pub is_live: bool,
-    /// 0 for the base, and otherwise the number of the size.
+    /// 0 for the base, and otherwise the position in `Declaration::sizes`, counted from 1.
     pub size: usize,
     /// Whether the bounds of `--deep` apply.
     pub is_deep: bool,

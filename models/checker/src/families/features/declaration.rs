@@ -1,4 +1,4 @@
-//! A model's features and faults, and the flags of their combinations.
+//! Parses a model's features and faults, and computes the flags of their combinations.
 
 use std::collections::BTreeMap;
 

@@ -20,14 +20,14 @@ use crate::search::Settings;
 /// default run repeats that search, so it must be short.
 const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 
-/// If a required cell alone exceeds the limit, its instance may exceed it by this factor.
+/// The instance of a required cell may exceed the state limit by this factor, if it has to.
 const REQUIRED_FACTOR: usize = 3;
 
 /// The search for an extra feature that a cell needs gives up after this many oversized instances.
 const TOO_LARGE_MAX: usize = 1;
 
-/// Extends an array. Its instances stay, and the new ones get the next numbers. The cells that it
-/// leaves to `--deep` are not tried again.
+/// Extends `matrix.array`. Existing instances stay, and new instances get the next numbers. The
+/// cells that the array leaves to `--deep` are not tried again.
 ///
 /// # Errors
 ///
@@ -94,7 +94,7 @@ fn with_fault(
         },
         log,
     };
-    // An instance with liveness may also cover cells of safety.
+    // An instance that checks liveness may also cover safety cells, so liveness comes first.
     for is_live in [true, false] {
         let mut cells = matrix.column(fault, is_live);
         cells.retain(|cell| column.find_size(*cell));

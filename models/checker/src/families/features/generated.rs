@@ -1,4 +1,4 @@
-//! The instance of a combination, and its check.
+//! Builds and checks the instance of a combination of features.
 
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ pub(crate) struct Generated {
 }
 
 impl Generated {
-    /// The instance of a combination, with symmetry if that is sound. It has no name.
+    /// Builds the unnamed instance of `combination`, with symmetry reduction if that is sound.
     ///
     /// # Errors
     ///
@@ -71,7 +71,7 @@ impl Generated {
     ///
     /// # Panics
     ///
-    /// If one is invalid, because the array is a part of the program.
+    /// If an instance is invalid, because the array is a part of the program.
     pub fn by_default(
         entry: &dyn Entry,
         parameters: &mut dyn FnMut(&str) -> Result<Value, UsageError>,
@@ -123,9 +123,9 @@ impl Generated {
         })
     }
 
-    /// The model's guarantees: the safety properties that are expected to hold, and such liveness
-    /// properties if the combination includes liveness. Examples and expected violations are left
-    /// out, because a model states them for instances that are large enough to have them.
+    /// The model's guarantees: the properties that are expected to hold. Liveness properties count
+    /// only if `is_live` is set. Examples and expected violations are left out, because a model
+    /// states them for instances that are large enough to have them.
     fn guarantees(&self, model: &dyn AnyModel) -> Vec<ShownClaim> {
         let mut claims = model.exhibit(None).claims();
         claims.retain(|claim| {
@@ -135,7 +135,7 @@ impl Generated {
         claims
     }
 
-    /// Whether the combination includes liveness, and the model guarantees none.
+    /// Whether the combination includes liveness, but `model` guarantees no liveness property.
     pub(super) fn lacks_liveness(&self, model: &dyn AnyModel) -> bool {
         self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
     }
@@ -205,7 +205,7 @@ pub(super) fn is_liveness(kind: &str) -> bool {
 ///
 /// # Panics
 ///
-/// If a line is wrong, because both are a part of the program.
+/// If a line of either text is malformed, because both texts are a part of the program.
 pub(crate) fn declared(entry: &dyn Entry) -> (Declaration, Array) {
     let declaration = Declaration::of(entry);
     let array = Array::parse(&declaration, entry.combinations());

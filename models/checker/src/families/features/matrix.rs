@@ -1,4 +1,4 @@
-//! Every feature and every pair of features, with every fault, for safety and for liveness.
+//! The matrix crosses each feature and pair of features with each fault, for safety and liveness.
 
 use std::collections::HashSet;
 
@@ -30,7 +30,7 @@ pub struct Matrix<'a> {
 }
 
 impl Matrix<'_> {
-    /// No fault, and then each fault.
+    /// Yields `None`, which means no fault, and then the index of each fault.
     pub fn faults(&self) -> impl Iterator<Item = Option<usize>> + use<> {
         std::iter::once(None).chain((0..self.declaration.faults.len()).map(Some))
     }
@@ -72,7 +72,7 @@ impl Matrix<'_> {
     }
 
     /// The first instance of the default run that covers a cell. An instance with liveness covers
-    /// safety too, unless liveness has assumptions of its own.
+    /// safety too, unless the declaration has `liveness` flags.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -89,10 +89,10 @@ impl Matrix<'_> {
         }
     }
 
-    /// The names of the instances of `--deep`. Cells with the same flags share one.
+    /// The names of the instances of `--deep`. Cells with the same flags share an instance.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Pairs and liveness come first, because they cover the others.
+        // Pairs and liveness come first, because they cover single features and safety.
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

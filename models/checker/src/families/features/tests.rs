@@ -63,7 +63,7 @@ impl Model for Steps {
     }
 }
 
-/// With the bug, green and blue fail after a crash.
+/// If `HAS_BUG` is true, the run "crash, green, blue" violates the invariant.
 struct Colours<const HAS_BUG: bool>;
 
 impl<const HAS_BUG: bool> Family for Colours<HAS_BUG> {

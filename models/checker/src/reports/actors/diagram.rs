@@ -149,7 +149,7 @@ impl Builder<'_> {
         self.send(before.sent(action, next));
     }
 
-    /// Marks the turning point, and the messages that are lost there without ever being delivered.
+    /// Marks stabilisation in the diagram, and the undelivered messages that it loses.
     fn stabilise(&mut self, number: usize, next: &State) {
         self.begin_beat(number).turning_point = Some(TurningPoint::Stabilisation);
         let is_lost = |sending: &mut Sending| !next.in_flight.contains(&sending.envelope);

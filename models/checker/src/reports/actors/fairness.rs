@@ -15,7 +15,7 @@ use crate::search::FingerprintBits::Bits64;
 use crate::search::distinct::Distinct;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 
-/// The number of states that are searched for a first message.
+/// `is_lossy` visits at most this many states while it looks for a sent message.
 const PROBED_MAX: usize = 10_000;
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
@@ -32,7 +32,7 @@ pub struct Actors<M: Model> {
 }
 
 impl<M: Checkable> Actors<M> {
-    /// For a model that was recognised by its type names.
+    /// Creates the `Actors` of a model that was recognised only by its type names.
     pub fn untyped() -> Self {
         Self {
             state: Arc::new(|state| state),
@@ -115,7 +115,7 @@ fn class(fingerprint: Fingerprint) -> u64 {
     (fingerprint >> 64) as u64
 }
 
-/// Passes the pieces of a value's `Debug` output to `take`, until it returns false.
+/// Passes the pieces of `value`'s `Debug` output to `take`, until `take` returns false.
 fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
     struct Scanner<F>(F);
     impl<F: FnMut(&str) -> bool> Write for Scanner<F> {
@@ -123,7 +123,7 @@ fn scan(value: &dyn Debug, take: impl FnMut(&str) -> bool) {
             (self.0)(piece).then_some(()).ok_or(fmt::Error)
         }
     }
-    // The error only ends the output.
+    // An error only means that `take` has stopped the output.
     let _ = write!(Scanner(take), "{value:?}");
 }
 
@@ -147,7 +147,7 @@ fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
     fingerprint(&sum, Bits64)
 }
 
-/// The class of a delivery by its sender and its receiver, which are printed before the message.
+/// Classifies a delivery by its sender and receiver, which `Debug` prints before the message.
 fn link(action: &dyn Debug) -> Option<u64> {
     is_variant(action, "Deliver").then(|| {
         let mut hash = 0;
@@ -159,7 +159,7 @@ fn link(action: &dyn Debug) -> Option<u64> {
     })
 }
 
-/// The class of a random choice by its actor and its key.
+/// Classifies a random choice by its actor and its key.
 fn choice(action: &dyn Debug) -> Option<u64> {
     match is_variant(action, "SelectRandom").then(|| Action::read(action))? {
         Action::Choose(actor, key, _) => Some(class(fingerprint(&(actor, key), Bits64))),

@@ -1,4 +1,4 @@
-//! Fairness, cards and sequence diagrams for Stateright's `ActorModel`.
+//! Provides fairness, cards and sequence diagrams for Stateright's `ActorModel`.
 //!
 //! [`crate::main`] accepts any model, and a generic function cannot be specialised for
 //! `ActorModel<A, C, H>`. This module therefore recognises an actor model by its type names, and
@@ -20,7 +20,7 @@ pub use fairness::Actors;
 pub use recording::Recording;
 pub use view::{ActorView, is_fault};
 
-/// Whether a model has the state and action types of an `ActorModel`, as a wrapper also may.
+/// Whether `M` has the state and action types of an `ActorModel`. A wrapper may have them too.
 pub fn is_actor_model<M: Model>() -> bool {
     is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
 }
@@ -30,7 +30,7 @@ pub fn has_actor_actions<M: Model>() -> bool {
     is_like::<M::Action, ActorModelAction<(), (), ()>>()
 }
 
-/// Whether two types differ at most in their parameters.
+/// Whether two types differ at most in their type parameters.
 fn is_like<T, U>() -> bool {
     type_name::<T>().split('<').next() == type_name::<U>().split('<').next()
 }

@@ -211,8 +211,8 @@ impl State {
 
 /// The `{:#?}` output of a value, without the line breaks from custom `Debug` implementations.
 ///
-/// The `{:?}` output has only those line breaks. They stay if the two outputs differ in more than
-/// their layout.
+/// The custom line breaks are found in the `{:?}` output, which has no others. They are kept if the
+/// two outputs differ in more than their layout.
 fn pretty(value: &dyn Debug) -> String {
     let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
     let is_content = |c: char| !c.is_whitespace() && c != ',';
@@ -319,13 +319,13 @@ fn network(text: &str) -> (Network, Vec<Envelope>) {
     (network, in_flight)
 }
 
-/// An entry `Envelope { .. }: count` of a network without duplication.
+/// Parses an entry `Envelope { .. }: count` of a network without duplication.
 fn copies(entry: &str) -> Vec<Envelope> {
     let (key, count) = entry.rsplit_once(": ").expect("a map has keys and values");
     vec![envelope(key); count.parse().expect("the value is a count")]
 }
 
-/// An entry `(sender, receiver): [messages]` of an ordered network.
+/// Parses an entry `(sender, receiver): [messages]` of an ordered network.
 fn link(entry: &str) -> Vec<Envelope> {
     let (key, queue) = entry.split_once(": ").expect("a map has keys and values");
     let ends = parts(key);
@@ -337,7 +337,7 @@ fn link(entry: &str) -> Vec<Envelope> {
     parts(queue).iter().map(envelope).collect()
 }
 
-/// Finds the states and actions of the `ActorModel` in those of a model.
+/// Extracts the `ActorModel`'s states and actions from the states and actions of `M`.
 pub(super) struct Reader<M: Model> {
     pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,

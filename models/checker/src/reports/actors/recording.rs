@@ -1,4 +1,4 @@
-//! Sampled runs as a model, so that reports and Explorers can show them.
+//! Presents sampled runs as a model, so that reports and Explorers can show them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ struct Recorded {
     moments: Vec<(Option<Duration>, Action, State)>,
 }
 
-/// A state is the index of a run, and a position in it.
+/// A model of recorded runs. Its state is the index of a run and a position in that run.
 #[derive(Clone, Debug, Default)]
 pub struct Recording {
     pub names: Vec<String>,

@@ -25,7 +25,7 @@ pub struct ActorView<M: Model> {
 
 /// The part of a view that is the same for all types of model.
 struct Narrator {
-    /// The actors' names by id, and then any names of further ids.
+    /// The actors' names by id, followed by any names for ids that have no actor.
     names: Vec<String>,
 }
 
@@ -59,12 +59,12 @@ impl<M: Checkable> ActorView<M> {
         }
     }
 
-    /// A counterexample for a report.
+    /// Describes `run` for a report.
     pub fn describe(&self, model: &M, run: &Run<M>) -> RunReport {
         self.narrator.report(&ReadRun::of(model, run, &self.reader))
     }
 
-    /// The actors' names by id, and then any names of further ids.
+    /// The actors' names by id, followed by any names for ids that have no actor.
     pub fn names(&self) -> &[String] {
         &self.narrator.names
     }
@@ -113,7 +113,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 }
 
-/// Whether a step without a time is a crash or a loss.
+/// Whether `step` is a crash or a message loss. Its text must not include a time.
 pub fn is_fault(step: &StepReport) -> bool {
     step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
 }
@@ -264,7 +264,7 @@ impl Narrator {
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
-            // A card says when a timer with a duration can fire.
+            // Omit timers with durations, because the actor's card says when they can fire.
             let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
             scene.timers.extend(timers.map(fires));
         }

@@ -89,7 +89,7 @@ pub struct Distribution {
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,
-    /// The slowest run, unless the property has a slower one elsewhere. A long run is truncated.
+    /// The slowest run, truncated if long. Only the property's slowest distribution has it.
     #[serde(skip)]
     pub slowest: Option<RunReport>,
     /// The times in ascending order. A stuck run has [`Duration::MAX`].
@@ -134,7 +134,7 @@ impl Distribution {
         }
     }
 
-    /// The overall result. If no quantile is required, a stuck run leaves it undecided.
+    /// The overall result. If no quantile is required, a stuck run leaves the result undecided.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
             Some(true) => Outcome::AsExpected,

@@ -246,7 +246,7 @@ impl Sequence {
         let levels = usize::try_from((top - 26) / LINE).expect("at least one");
         for (number, (lane, &x)) in self.lanes.iter().zip(&layout.lanes).enumerate() {
             let level = i32::try_from(number % levels).expect("few levels");
-            // The leftmost name leaves room for the application's.
+            // The leftmost lane's name leaves room for the name of the application's lane.
             svg.words("quorate-name", (x, 12 + (level + 1) * LINE), lane);
             let mut y = top;
             for outage in self.outages.iter().filter(|o| o.lane == number) {

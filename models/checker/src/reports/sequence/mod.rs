@@ -12,7 +12,7 @@ pub(crate) use style::style;
 /// The contents of a diagram. Lanes and beats are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {
-    /// Whether there is a lane for the application, and the legend explains buffered disks.
+    /// Whether the application has a lane. If so, the legend also explains buffered disks.
     pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,
@@ -24,7 +24,7 @@ pub struct Sequence {
 /// The events of one process at one moment.
 #[derive(Debug, Default)]
 pub struct Beat {
-    /// The number of the step that it belongs to. The start is 0.
+    /// The number of the step that this beat belongs to. The start is 0.
     pub step: usize,
     /// Whether this is the first beat of its step.
     pub is_first: bool,
@@ -96,7 +96,7 @@ pub enum LineKind {
 pub struct Flight {
     pub from: usize,
     pub to: usize,
-    /// The beat in which it was sent.
+    /// The beat in which the message was sent.
     pub sent: usize,
     pub end: End,
     pub text: String,
@@ -120,12 +120,12 @@ pub enum End {
 pub struct Outage {
     pub lane: usize,
     pub from: usize,
-    /// The beat in which it recovered, if it did.
+    /// The beat in which the process recovered, or `None` if it stayed down.
     pub to: Option<usize>,
 }
 
 impl TurningPoint {
-    /// The label beside its line.
+    /// The label beside the turning point's line.
     fn text(&self) -> String {
         match self {
             Self::Partition(sides) => format!("partition: {sides}"),

@@ -42,7 +42,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
-    /// The effect of an action on that picture.
+    /// The effect of an action on the picture that `scene` describes.
     fn intervention(&self, _model: &M, _action: &M::Action) -> Option<Intervention> {
         None
     }
@@ -53,7 +53,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// A sentence that names the limit of free play that a state has reached, if any.
+    /// If the state has reached a limit of free play, returns a sentence that names the limit.
     fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
         None
     }
@@ -130,7 +130,7 @@ pub struct Panel {
     /// Whether the panel shows a crashed process.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub down: bool,
-    /// The values in it.
+    /// The values that the panel shows.
     pub facts: Vec<Fact>,
 }
 
@@ -299,7 +299,7 @@ pub struct Log {
 /// An entry of a log.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct LogEntry {
-    /// The term in which it was created. Entries of a term have one colour.
+    /// The term in which the entry was created. Entries of a term have one colour.
     pub term: u64,
     /// The contents.
     pub words: String,
