@@ -32,12 +32,12 @@ use code::{Bug, Stepped};
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message<M, R, O> {
-    /// From one process to another.
+    /// A message from one process to another.
     Peer(M),
-    /// From the client.
+    /// A request from the client.
     #[serde(untagged)]
     Request(R),
-    /// To the client.
+    /// An output for the client.
     #[serde(untagged)]
     Output(O),
 }
@@ -81,7 +81,7 @@ pub fn names<P: Protocol + Clone>(nodes: &[Node<P>]) -> Vec<String> {
         .collect()
 }
 
-/// The client's requests to these nodes, as envelopes.
+/// Wraps each of `requests` in an envelope from the client to its receiver.
 pub fn envelopes<P: Protocol>(
     nodes: &[Node<P>],
     requests: impl Iterator<Item = (ProcessId, P::Request)>,
@@ -148,7 +148,7 @@ impl<P: Protocol + Clone> Node<P> {
     /// Steps the process, and makes its records durable.
     fn step(&self, state: P::State, input: Input<P>, out: &mut Out<Self>) -> Stepped<P> {
         let Self { protocol, me, .. } = self;
-        // An actor reads its storage only at a start. Later, the disk is derived from the state.
+        // An actor reads its storage only when it starts. Other steps derive `disk` from `state`.
         let mut disk = match &input {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&state),

@@ -1,4 +1,4 @@
-//! The models as a command line selects them.
+//! Builds the model that the command-line arguments select.
 //!
 //! This module is public for Quorate's programs, and may change in any release.
 
@@ -67,7 +67,7 @@ pub struct SampledLine {
     pub within: Duration,
     /// A planted bug that misses the time limit. Its `breaks` field names the sampled property.
     pub mutant: MutantSummary,
-    /// How the runs begin. An empty list means every way that applies.
+    /// The ways in which runs begin. An empty list selects every applicable `Beginning`.
     from: Vec<Beginning>,
 }
 
@@ -85,7 +85,7 @@ impl SampledLine {
     }
 }
 
-/// The values that the flags of a size have by default.
+/// Builds an `S` from the default values of its flags.
 fn by_default<S: Args>() -> S {
     let matches = S::augment_args(Command::new("size")).get_matches_from(["size"]);
     S::from_arg_matches(&matches).expect("every flag has a default")
@@ -136,9 +136,9 @@ impl Model {
         ]
     }
 
-    /// The models as instances of `cargo models`, each with the flags that select its size. That
-    /// command checks three ballots of Multi-Paxos, and Raft's safety after stabilisation, in other
-    /// instances.
+    /// The models as instances of `cargo models`, each with the flags that select its size. Other
+    /// instances of `cargo models` cover Multi-Paxos with three ballots, and Raft's safety after
+    /// stabilisation.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -150,7 +150,7 @@ impl Model {
         })
     }
 
-    /// The same model at another size.
+    /// Returns the same model at the size that `flags` selects.
     #[must_use]
     pub fn at(&self, flags: &str) -> Self {
         let words = ["", self.names().command]

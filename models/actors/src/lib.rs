@@ -28,11 +28,11 @@
 //! `max_crashes` limits only how many processes are down at once. That excludes no violation of
 //! safety, because a process that is down behaves like a slow one.
 //!
-//! **From then on**, nothing fails, the bound is lifted, and each message is delivered once. Timers
-//! expire within the nodes' ranges. Messages take no time, so votes do not split:
-//! `cargo actors sample` adds delays. From five servers on, each link keeps its order. Liveness is
-//! checked in these runs, also if a minority of the servers or acceptors stays down. So is safety,
-//! with fewer than five servers.
+//! **After stabilisation**, nothing fails, the bound is lifted, and each message is delivered once.
+//! Timers expire within the nodes' ranges. Messages take no time, so votes do not split:
+//! `cargo actors sample` adds delays. With five or more servers, each link delivers in order.
+//! Liveness is checked in these runs, even if a minority of the servers or acceptors stays down.
+//! Safety is also checked in these runs if there are fewer than five servers.
 //!
 //! The logs have no snapshots, reads, sessions or membership changes. `cargo models` checks those.
 

@@ -230,8 +230,8 @@ fn deadline(size: Size) -> Duration {
         }
 }
 
-/// There is a leader. Every running server has promised its ballot, and has committed its whole
-/// log. That log need not have a command, because the network may lose every request.
+/// Whether a leader exists, and every running server has promised the leader's ballot and committed
+/// the leader's whole log. The log may have no command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

@@ -3,11 +3,11 @@
 //! Proposers compete to have one value chosen by the acceptors. In phase 1, a proposer picks a new
 //! *ballot*. Each acceptor promises to vote in no lower ballot, and reports its last vote. Once a
 //! majority has promised, the proposer adopts the reported vote with the highest ballot. It keeps
-//! its own value only if there is none.
+//! its own value only if no acceptor has reported a vote.
 //!
-//! In phase 2, it asks the acceptors to vote for that value. A value is *chosen* once a majority
-//! has voted for it in one ballot. Any two majorities overlap, so every higher ballot adopts a
-//! chosen value. A rejected proposer waits for a random time, so that its rival can finish.
+//! In phase 2, the proposer asks the acceptors to vote for its value. A value is *chosen* once a
+//! majority has voted for it in one ballot. Any two majorities overlap, so every higher ballot
+//! adopts a chosen value. A rejected proposer waits a random time, so that its rival can finish.
 //!
 //! ```text
 //! proposer ── Prepare(ballot) ────────────────────────▶ acceptor
@@ -166,7 +166,7 @@ fn agreement(chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
 
-/// Only a value that has been proposed is chosen: its own proposer has received it.
+/// Every chosen value was proposed: a proposer has received the value from the client.
 fn validity(proposals: &[&Option<char>], chosen: &Chosen) -> bool {
     // The proposers have the first ids.
     let proposed: Chosen = (proposals.iter().zip('A'..))

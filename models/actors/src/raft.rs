@@ -281,8 +281,8 @@ fn deadline(size: Size) -> Duration {
     stepping_down + longest * size.servers.max(3).into()
 }
 
-/// There is a leader. Every running server is in its term, and has committed the same log. That log
-/// need not have the command, because the network may lose every request.
+/// Whether a leader exists, and every running server is in the leader's term and has committed the
+/// leader's log. The log may have no command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

@@ -13,7 +13,7 @@ use crate::Check;
 use crate::adapter::Node;
 use crate::adapter::slow_disk::SlowDisk;
 
-/// The property that a leader exists. Chapter 9 of Ongaro's thesis measures the time to reach it.
+/// The property that a leader exists. Chapter 9 of Ongaro's thesis measures the time to elect one.
 pub fn has_leader<P: Protocol + Clone + 'static>(
     servers: u8,
     leads: fn(&P::State) -> bool,
@@ -25,7 +25,7 @@ pub fn has_leader<P: Protocol + Clone + 'static>(
     .tolerating((servers - 1) / 2, 0..servers)
 }
 
-/// Samples a model on links that keep their order, as the nodes' connections do.
+/// Samples a model on links that deliver messages in order, as the nodes' connections do.
 pub fn sample<P, H>(
     mut check: Check<P, H>,
     settings: &Sampling,

@@ -1,5 +1,5 @@
-//! The nodes' settings, as flags with the same names and defaults. They also accept values that a
-//! node refuses.
+//! Defines flags for the nodes' settings, with the same names and defaults as on a real node. These
+//! flags also accept values that a real node refuses.
 
 use std::time::Duration;
 

@@ -32,7 +32,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Gives the actors of a model these addresses, in order.
+    /// Assigns `addresses` to the actors of `model`, in order.
     ///
     /// # Errors
     ///
@@ -63,7 +63,7 @@ impl Cluster {
             )
         });
         let actors = actors.collect_vec();
-        // The last process comes first, so that participants have their work before the commit.
+        // Requests go to the highest id first, so participants have their work before the commit.
         let requests = model.init_network.iter_deliverable();
         let requests = requests.sorted_by_key(|it| (std::cmp::Reverse(it.dst), it.msg));
         let json = |message| serde_json::to_string(message).expect("messages are plain data");
@@ -129,8 +129,8 @@ fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
     Ok(disk)
 }
 
-/// Binds the address and validates its file of records. Stateright would run without a process
-/// whose address is in use, and would ignore a damaged file.
+/// Binds `address` and validates its file of records. Stateright itself would skip a process whose
+/// address is in use, and would ignore a damaged file.
 fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     if address.port() == 0 || address.ip().is_unspecified() {
         return Err(format!(

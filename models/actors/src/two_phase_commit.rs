@@ -79,7 +79,7 @@ pub fn model(
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The coordinator waits for the work and for the votes. A lost decision then takes one more
+    // The coordinator waits for the work and for the votes. A lost decision then adds one resend
     // period.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
     let mut check = ModelCheck::new(model)
@@ -194,7 +194,7 @@ fn all_voted_yes(size: Size, history: &History) -> bool {
 
 // Liveness
 
-/// No participant is prepared and waits for the decision. This is AC5 for those that voted Yes.
+/// No prepared participant is still waiting for the decision. This is AC5 for those that voted Yes.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {

@@ -31,7 +31,7 @@ pub(crate) struct Origin {
     pub line: u32,
     /// Whether the operation has Jepsen's mark `:final? true`.
     pub is_final: bool,
-    /// Whether its process later tried to read the object, and got no result.
+    /// Whether the same process later tried to read the object, and got no result.
     pub precedes_failed_read: bool,
 }
 

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use std::hash::BuildHasher;
 
-/// The limit on the values inside the collections of one event. Each needs at least 32 bytes.
+/// The maximum number of values in the collections of one event. Each takes at least 32 bytes.
 pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 
 /// Counts the values of one event while it is parsed.
@@ -55,7 +55,7 @@ pub enum Datum {
 }
 
 impl Datum {
-    /// A map, in which the order of the entries does not matter.
+    /// Builds a map. The order of `entries` does not matter.
     pub(crate) fn map(mut entries: Vec<(Self, Self)>) -> Self {
         entries.sort_unstable();
         let mut text = String::from("{");
@@ -215,24 +215,24 @@ impl<'de> Visitor<'de> for DatumVisitor<'_> {
     }
 }
 
-/// The number of a value in [`Data`].
+/// The id of a value in [`Data`].
 pub type DatumId = u32;
 
 /// Interned values, numbered in the order of their first occurrence.
 #[derive(Debug, Default)]
 pub struct Data {
     all: Vec<Datum>,
-    /// Each number with its value's hash, so that growing the table does not read the values.
+    /// Each id with its value's hash, so that growing the table does not read the values.
     ids: HashTable<(DatumId, u32)>,
     hasher: DefaultHashBuilder,
-    /// The number that stands for the [repetition](Self::repetition) of an element.
+    /// Maps an element's id to the id of its [repetition](Self::repetition).
     repetitions: HashMap<DatumId, DatumId>,
     /// The values of `repetitions`, in ascending order.
     repetition_ids: Vec<DatumId>,
 }
 
 impl Data {
-    /// The number of a value, which is interned if it is new.
+    /// Returns the id of `datum`, and interns `datum` if it is new.
     ///
     /// # Panics
     ///
@@ -242,7 +242,7 @@ impl Data {
             all, ids, hasher, ..
         } = self;
         let hash = hasher.hash_one(&datum) as u32;
-        // The table uses both the highest and the lowest bits.
+        // The table uses both the highest and the lowest bits of a 64-bit hash.
         let widened = |hash: u32| u64::from(hash).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let entry = ids.entry(
             widened(hash),
@@ -260,8 +260,8 @@ impl Data {
         }
     }
 
-    /// A second id for an element, which represents its duplicates within one read of a set. No
-    /// operation adds that id, so no state of the set explains the read.
+    /// Returns a second id for `element`, to represent its duplicates within one read of a set. No
+    /// operation adds the second id, so no state of the set explains the read.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");

@@ -1,4 +1,4 @@
-//! Events in files: a process invokes an operation, or learns how it ended.
+//! An event records that a process invokes an operation, or learns the operation's outcome.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,7 +12,7 @@ pub struct Event {
     pub process: Process,
     /// The kind of the event.
     pub kind: EventKind,
-    /// The function of the operation, as it is written.
+    /// The operation's function, as the file names it.
     pub function: Function,
     /// The key of the operation's object, or `nil` if there is only one object.
     pub key: Datum,
@@ -39,7 +39,7 @@ impl Event {
                 self.key = pair.next().unwrap_or_default();
                 self.value = pair.next().unwrap_or_default();
             }
-            // A completion may have a bare result or an error instead.
+            // A completion may have a bare result or an error instead of a pair.
             other if self.kind != EventKind::Invoke => self.value = other,
             other => return Err(format!("--keyed requires [key value], not {other}")),
         }

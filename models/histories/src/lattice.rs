@@ -1,6 +1,6 @@
 //! `cargo models lattice`: compares the strength of consistency models on all small histories.
 //!
-//! A model is stronger than another if the other admits all its histories. The command enumerates
+//! Model A is stronger than model B if B admits every history that A admits. The command enumerates
 //! three kinds of two-register histories: reads and writes in real time, larger histories with only
 //! session order, and histories whose reads return both registers. All outcomes are known. Each
 //! value is written once, so a read identifies the write that it observed.
@@ -37,7 +37,7 @@ const BUDGET: Budget = Budget { steps: 1_000_000 };
 #[derive(Debug, Default)]
 pub struct Witnesses {
     found: BTreeMap<(Consistency, Consistency), Vec<ToldOperation>>,
-    /// How many histories were looked at.
+    /// The number of histories that were checked.
     pub histories: usize,
 }
 
@@ -154,7 +154,7 @@ fn seven() -> Vec<Call<Registers>> {
     calls.collect()
 }
 
-/// A write, or a read, of this value.
+/// Builds a write or a read of `value`. `at` holds the session and the start and end moments.
 fn access(at: (u32, u64, u64), object: u32, is_write: bool, value: u32) -> Call<Registers> {
     let (request, response) = match is_write {
         true => (RegisterRequest::Write(value), RegisterResponse::Written),
@@ -311,7 +311,7 @@ fn fill(shape: &Shape, then: &mut impl FnMut(&[Call<Registers>])) {
     }
 }
 
-/// All histories of a shape: each operation writes one of two registers, or reads both.
+/// Enumerates the histories of `shape` in which each operation writes one register or reads both.
 fn fill_snapshots(shape: &Shape, then: &mut impl FnMut(&[Call<Snapshots>])) {
     // The written register, or `None` for a read.
     let kinds = [None, Some(0_u32), Some(1)];
@@ -440,7 +440,7 @@ pub struct Relation {
     pub implies: bool,
     /// The result of the enumeration.
     pub finding: Finding,
-    /// A smallest history that the model admits and the other does not.
+    /// A smallest history that `model` admits and `other` does not.
     pub history: Option<Vec<ToldOperation>>,
 }
 
@@ -551,7 +551,7 @@ fn report(relations: &[Relation], witnesses: &Witnesses) {
     }
 }
 
-/// The lattice as an SVG document: the stronger above the weaker.
+/// Draws the lattice as an SVG document, with stronger models above weaker models.
 pub fn svg() -> String {
     // A model is placed one row below the lowest stronger model.
     fn row(model: Consistency) -> usize {

@@ -13,7 +13,7 @@ use crate::event::Function;
 
 /// How an object's operations are written in files.
 pub trait Notation: Specification + Sized {
-    /// The name of the object.
+    /// The name of the object's type.
     const NAME: &'static str;
 
     /// Creates the object, with the given initial value if there is one.
@@ -23,10 +23,10 @@ pub trait Notation: Specification + Sized {
     /// If the value is invalid for this type of object.
     fn new(initial: Option<Datum>, data: &mut Data) -> Result<Self, String>;
 
-    /// Infers the initial value from the operations, if it was not given.
+    /// Infers the initial value from `operations`, for use when the user gave none.
     fn inferred(self, operations: &[Call<Self>]) -> Self;
 
-    /// The request of a function with this argument.
+    /// Converts `function` and `argument` to a request.
     ///
     /// # Errors
     ///
@@ -80,7 +80,7 @@ fn without_initial(initial: Option<Datum>, object: &str) -> Result<(), String> {
     }
 }
 
-/// The two values of a compare-and-swap.
+/// Splits the argument of a compare-and-swap into the expected value and the new value.
 fn pair(argument: Datum) -> Result<(Datum, Datum), String> {
     match argument {
         Datum::List(values) => match <[Datum; 2]>::try_from(values) {
@@ -201,7 +201,7 @@ impl Notation for Map {
         Ok(Self { absent })
     }
 
-    /// In some services an absent key reads as the empty text.
+    /// In some services, a read of an absent key returns the empty string.
     fn inferred(self, operations: &[Call<Self>]) -> Self {
         let mut values = operations.iter().filter_map(|call| match &call.response {
             Some(MapResponse::Value(value)) => Some(value),

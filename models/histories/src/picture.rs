@@ -6,10 +6,10 @@ use quorate_checker::svg::Svg;
 use crate::history::ToldOperation;
 use crate::text::{abridged, escaped};
 
-/// The length of a name or an operation in characters, beyond which its middle is omitted.
+/// A label with more characters than this has its middle omitted.
 const LABEL_MAX: usize = 100;
 
-/// The operations with labels that are short and free of control characters.
+/// Copies `operations`, shortening their labels and escaping control characters.
 fn printable(operations: &[ToldOperation]) -> Vec<ToldOperation> {
     let printable = operations.iter().map(|operation| ToldOperation {
         process: abridged(&operation.process, LABEL_MAX),
@@ -56,8 +56,8 @@ impl<'a> Layout<'a> {
         let moments: Vec<u64> = moments.sorted().dedup().collect();
         let rank = |moment: u64| moments.partition_point(|other| *other < moment);
         let room = |operation: &ToldOperation| operation.text.chars().count() + 2 * ROOM + 2;
-        // Each moment is placed after the previous one, and after the labels that end at it. In a
-        // row, each operation begins after the previous one, even if that is still open.
+        // Each moment is placed after the previous moment, and after the labels that end there.
+        // Within a row, an operation begins after its predecessor, even an unfinished one.
         let mut columns = vec![0; moments.len()];
         let mut open: Vec<usize> = vec![0; processes.len()];
         let row = |operation: &ToldOperation| {
@@ -139,7 +139,7 @@ pub fn text(operations: &[ToldOperation]) -> String {
     lines.join("\n")
 }
 
-/// The size of a character, in pixels.
+/// The width of a character, in pixels.
 const CHARACTER: usize = 8;
 const ROW: usize = 34;
 
@@ -150,7 +150,7 @@ const STYLE: &str = "
 .quorate-history .quorate-unknown { fill: #f6ecd2; stroke: #a5803b; stroke-dasharray: 4 3; }
 ";
 
-/// The pictures below one another, each under its title, as an SVG document.
+/// Draws `pictures` from top to bottom in one SVG document, each under its title.
 pub fn svg(pictures: &[(String, Vec<ToldOperation>)]) -> String {
     let pictures = pictures.iter();
     let pictures = pictures.map(|(title, operations)| (escaped(title), printable(operations)));

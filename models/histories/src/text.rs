@@ -1,4 +1,4 @@
-//! Text from a file, prepared for a terminal.
+//! Escapes and shortens text from a file, so that a terminal can display it safely.
 
 /// Whether a character controls a terminal, reorders the text around it, or is invalid in XML.
 fn is_unsafe(character: char) -> bool {

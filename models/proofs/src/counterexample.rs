@@ -24,11 +24,11 @@ impl Display for Counterexample {
 /// A ground formula about the numbered elements of the sorts.
 #[derive(Clone, Copy, PartialEq)]
 enum Atom {
-    /// The relation holds of the tuple.
+    /// The relation with this index contains the tuple.
     Fact(usize, Tuple),
-    /// In this sort of sets, the first element is a set that contains the second.
+    /// `Member(sort, set, member)` states that `set`, an element of `sort`, contains `member`.
     Member(usize, Element, Element),
-    /// The parameter has this value.
+    /// `Argument(parameter, value)` states that the action's `parameter` equals `value`.
     Argument(usize, Element),
 }
 
@@ -40,7 +40,7 @@ struct Model<'a> {
     atoms: Vec<Atom>,
 }
 
-/// The query must be satisfiable. The fragment guarantees that it then has a finite model.
+/// Finds a minimal model of `query`, which must be satisfiable. EPR guarantees a finite model.
 pub(crate) fn smallest(
     query: &Query<'_>,
     solver: &Solver,
@@ -74,7 +74,7 @@ impl Model<'_> {
         Ok(())
     }
 
-    /// Asks for models with a strict subset of the facts, until there is none.
+    /// Repeatedly asks for a model with a strict subset of the facts, until no such model exists.
     fn minimise_facts(&mut self, solver: &Solver) -> Result<(), SolverError> {
         let (mut script, all) = (self.script(), self.all_atoms());
         let texts = all.iter().map(|&atom| self.text(atom)).collect_vec();
@@ -145,7 +145,7 @@ impl Model<'_> {
         }
     }
 
-    /// A numbered element in the evaluator's representation.
+    /// Converts element `number` of `sort` to the evaluator's form, in which a set is a bit mask.
     fn element(&self, sort: usize, number: Element) -> Element {
         let Kind::SetOf(members) = self.specification.sorts[sort].kind else {
             return number;
@@ -166,7 +166,7 @@ impl Model<'_> {
         format!("{{{}}}", all.map(|it| self.name(members, it)).join(", "))
     }
 
-    /// The facts of a state that another state lacks.
+    /// Formats the facts that hold in `state` but not in `other`, each prefixed with `mark`.
     fn facts(&self, mark: &str, state: &State, other: &State) -> Vec<String> {
         let mut lines = Vec::new();
         for (number, relation) in self.specification.relations.iter().enumerate() {

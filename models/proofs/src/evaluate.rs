@@ -41,10 +41,10 @@ pub struct Evaluator {
 }
 
 impl Evaluator {
-    /// An evaluator in which the named sorts have exactly these elements.
+    /// Creates an evaluator in which each sort in `fixed` has exactly the listed elements.
     ///
-    /// Every other sort is unbounded. Its quantifiers range over the elements in the state and in
-    /// the action's arguments, and one more. An ordered sort also has all lower elements.
+    /// Every other sort is unbounded. Its quantifiers range over the elements in the state and the
+    /// action's arguments, plus one fresh element. An ordered sort also has all lower elements.
     ///
     /// # Panics
     ///
@@ -86,8 +86,8 @@ impl Evaluator {
     ///
     /// # Errors
     ///
-    /// The sentence of the first guard that no values satisfy together with the preceding guards.
-    /// The state is then unchanged.
+    /// Returns the sentence of the first guard that cannot hold together with the preceding guards.
+    /// `state` is then unchanged.
     pub fn perform(
         &self,
         state: &mut State,
@@ -128,7 +128,7 @@ impl Evaluator {
         Ok(())
     }
 
-    /// An action with its leading arguments. `element` names an element, given its sort's name.
+    /// Formats `action` with its leading `arguments`. `element` names a value of a given sort.
     pub fn describe(
         &self,
         action: &str,
@@ -147,7 +147,7 @@ impl Evaluator {
         (both.into_iter()).find_map(|it| self.violated(&self.initial(), it).next())
     }
 
-    /// The sentences of the properties and the conjuncts of the invariant that a state violates.
+    /// Returns the sentence of each invariant conjunct and each property that `state` violates.
     pub fn violations(&self, state: &State) -> Vec<&str> {
         let both = [
             &self.specification.invariant,
@@ -240,7 +240,7 @@ impl Valuation<'_> {
         std::array::from_fn(|at| terms.get(at).map_or(0, |&term| self.value(term)))
     }
 
-    /// Tries all values of the variables until the test passes, and keeps those values.
+    /// Searches for values of `variables` that pass `test`, and leaves them in `self.values`.
     fn any(&mut self, variables: &[usize], test: &mut dyn FnMut(&mut Self) -> bool) -> bool {
         let Some((&first, rest)) = variables.split_first() else {
             return test(self);

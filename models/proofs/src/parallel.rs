@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::Failure;
 
-/// Runs tasks until one fails. Returns their results in order, or the failure of the earliest.
+/// Runs `tasks` until one fails. Returns all results in order, or the first failure in task order.
 pub(crate) fn run_all<T: Sync, R: Send>(
     tasks: &[T],
     threads: usize,

@@ -31,7 +31,7 @@ enum Declared<'a> {
     Relation(usize),
     /// A variable of this sort.
     Variable(usize),
-    /// The parameters with their sorts, and the position of the body. Each use parses it again.
+    /// The parameters with their sorts, and the position of the body. Each use reparses the body.
     Definition(Vec<(&'a str, usize)>, usize),
 }
 
@@ -73,7 +73,7 @@ fn parse(text: &str) -> Parsed<Specification> {
     Ok(parser.result)
 }
 
-/// Declarations.
+/// These methods parse declarations.
 impl<'a> Parser<'a> {
     fn declaration(&mut self) -> Parsed<()> {
         match self.tokens.advance() {
@@ -278,7 +278,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// A property or a conjunct of the invariant. Its sentence identifies it in counterexamples.
+    /// Parses a property or an invariant conjunct. Its sentence identifies it in counterexamples.
     fn goal(&mut self) -> Parsed<Statement> {
         let goal = self.statement()?;
         let mut earlier = self.result.properties.iter().chain(&self.result.invariant);
@@ -288,7 +288,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A sentence and a formula, whose free variables are universally quantified.
+    /// Parses a sentence and a formula, and universally quantifies the formula's free variables.
     fn statement(&mut self) -> Parsed<Statement> {
         let sentence = self.tokens.sentence()?.to_owned();
         let mut formula = self.formula()?;
@@ -300,7 +300,7 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// Formulas, from the weakest operator to the strongest.
+/// These methods parse formulas, in order of increasing operator precedence.
 impl<'a> Parser<'a> {
     fn formula(&mut self) -> Parsed<Formula> {
         let implies = |one: Formula, other| Formula::Or(vec![one.negated(), other]);

@@ -15,7 +15,7 @@ use crate::{
 ///
 /// # Errors
 ///
-/// As [`prove_with_warnings`], and if a guard is not shown to be needed.
+/// If [`prove_with_warnings`] fails, or if a guard is not shown to be needed.
 pub fn prove(
     specification: &Specification,
     solver: &Solver,
@@ -151,7 +151,7 @@ fn check_initial_states(
     Ok(warnings)
 }
 
-/// Warns unless the action breaks the invariant without the guard at this index.
+/// Returns a warning unless removing guard `index` makes `action` break the invariant.
 fn check_guard(
     specification: &Specification,
     action: &Action,

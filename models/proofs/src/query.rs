@@ -11,11 +11,11 @@ use crate::{Element, Specification};
 pub(crate) struct Query<'a> {
     pub specification: &'a Specification,
     pub start: Start<'a>,
-    /// A statement that is false, after the action if there is one.
+    /// A statement that must be false. If the query has an action, it must be false afterwards.
     pub violated: Option<&'a Statement>,
 }
 
-/// The state of a query. The axioms hold in every case.
+/// The state in which a query starts. The axioms hold in every case.
 #[derive(Clone, Copy)]
 pub(crate) enum Start<'a> {
     Initial,
@@ -50,7 +50,7 @@ impl<'a> Query<'a> {
         script.text()
     }
 
-    /// The script in which each sort has exactly `size` elements, which is at least 2.
+    /// The script in which each sort has exactly `size` elements. `size` must be at least 2.
     pub fn script_of_size(&self, size: Element) -> String {
         let sorts = self.specification.sorts.len();
         let mut script = self.script(Some(&vec![size; sorts]));

@@ -1,9 +1,9 @@
 //! Checks that every action *takes effect* in some run: it is enabled, and changes the state if it
 //! has updates.
 //!
-//! Reachability is undecidable, so there are two incomplete methods. A bounded search shows that an
-//! action takes effect. An over-approximation of the reachable states shows that it never does, at
-//! any size. The second method is exact if no action can change an initial state.
+//! Reachability is undecidable, so this module uses two incomplete methods. A bounded search can
+//! show that an action takes effect. An over-approximation of the reachable states can show that it
+//! never does, at any size. The approximation is exact if no action can change an initial state.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::{Element, Failure, Solver, SolverError, Specification, Warning};
 struct Bounds {
     /// The maximum number of elements of each sort.
     size: Element,
-    /// In each round, every action may run once, in the order of their declarations.
+    /// The number of rounds. In a round, each action may run once, in declaration order.
     rounds: usize,
 }
 
@@ -28,7 +28,7 @@ struct Bounds {
 const FIRST: Bounds = Bounds { size: 2, rounds: 1 };
 const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, rounds: 9 }];
 
-/// The time limit for each larger search, whose failure is only a warning.
+/// The time limit for each search with `LARGER` bounds. A timeout causes only a warning.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The prefix of the relations in the initial state.
@@ -99,7 +99,7 @@ impl Runs<'_> {
         self.solver.is_satisfiable(&script.text())
     }
 
-    /// Warns with the largest bounds that were exhausted, unless a larger search finds the action.
+    /// Searches for `action` with `LARGER` bounds. A warning states the largest exhausted bounds.
     fn search_further(&self, action: &Action) -> Option<Warning> {
         let solver = &self.solver.within(PATIENCE);
         let (runs, mut exhausted) = (Runs { solver, ..*self }, FIRST);
@@ -117,7 +117,7 @@ impl Runs<'_> {
         })
     }
 
-    /// Declares [`OLD`] as any state in an over-approximation of those that `live` actions reach.
+    /// Declares [`OLD`] as any state in a superset of the states that `live` actions reach.
     ///
     /// These states satisfy the invariant. A relation has gained a tuple only if a live action adds
     /// to it, and has lost one only if a live action removes from it.
@@ -152,7 +152,7 @@ impl Runs<'_> {
         Ok(None)
     }
 
-    /// Why an action never takes effect. It is a failure if the action is never enabled.
+    /// Explains why `dead` never takes effect. Returns a `Failure` if `dead` is never enabled.
     fn explain(&self, dead: &Action, live: &[&Action]) -> Result<Warning, Failure> {
         let is_satisfiable =
             |script: String| (self.solver.is_satisfiable(&script)).map_err(undecided(dead));

@@ -53,19 +53,19 @@ fn bindings(variables: &[(String, usize)]) -> String {
 const FORALL: [&str; 2] = ["forall", "and"];
 const EXISTS: [&str; 2] = ["exists", "or"];
 
-/// Declarations and assertions. A state is the prefix of its relations' names.
+/// An SMT-LIB script. A state is identified by a prefix on the names of its relations.
 pub(crate) struct Script<'a> {
     specification: &'a Specification,
     sizes: Option<&'a [Element]>,
     lines: Vec<String>,
 }
 
-/// States and steps.
+/// These methods declare states and steps.
 impl<'a> Script<'a> {
-    /// The sorts and the axioms.
+    /// Begins a script that declares the sorts and asserts the axioms.
     ///
-    /// With `sizes`, each sort has at most so many elements, and each element has a [`constant`].
-    /// The quantifiers are then expanded, which lets a solver find models much faster.
+    /// If given, `sizes` limits the size of each sort, and each element has a [`constant`]. The
+    /// quantifiers are then expanded, which lets a solver find models much faster.
     pub fn new(specification: &'a Specification, sizes: Option<&'a [Element]>) -> Self {
         let logic = sizes.map_or("UF", |_| "QF_UF");
         let options = format!("(set-option :produce-models true)\n(set-logic {logic})");
@@ -167,7 +167,7 @@ impl<'a> Script<'a> {
     }
 }
 
-/// Sorts, relations and formulas.
+/// These methods translate sorts, relations and formulas.
 impl Script<'_> {
     fn relations(&self) -> Range<usize> {
         0..self.specification.relations.len()
@@ -213,7 +213,7 @@ impl Script<'_> {
         }
     }
 
-    /// A total order with a least element.
+    /// Declares a total order on `sort`, with a least element.
     fn declare_order(&mut self, sort: usize) {
         let (le, zero) = (format!("le{sort}"), term(Term::Zero(sort)));
         (self.lines).push(format!("(declare-fun {le} (sort{sort} sort{sort}) Bool)"));
@@ -248,14 +248,14 @@ impl Script<'_> {
         .collect()
     }
 
-    /// Whether a relation holds of its [`Self::arguments`].
+    /// The formula stating that `relation` contains the tuple [`Self::arguments`] in `state`.
     fn holds(&self, state: &str, relation: usize) -> String {
         let name = &self.specification.relations[relation].name;
         let arguments = self.arguments(relation).into_iter();
         applied(&format!("{state}.{name}"), arguments.map(|it| it.0))
     }
 
-    /// Defines a relation. The body refers to its [`Self::arguments`].
+    /// Defines `relation` in `state` as `body`, a formula over [`Self::arguments`].
     fn define(&mut self, state: &str, relation: usize, body: &str) {
         let name = &self.specification.relations[relation].name;
         let arguments = bindings(&self.arguments(relation));
@@ -264,7 +264,7 @@ impl Script<'_> {
         ));
     }
 
-    /// Whether a relation holds of its [`Self::arguments`] after an action.
+    /// The formula stating that `relation` contains the tuple [`Self::arguments`] after `action`.
     fn updated(&self, relation: usize, action: &Action, from: &str) -> String {
         let [removed, added] = [false, true].map(|adds| {
             let updates = action.updates.iter();
@@ -275,7 +275,7 @@ impl Script<'_> {
         format!("(or {added} (and {before} (not {removed})))")
     }
 
-    /// Whether an update applies to the tuple `x0`, `x1` and so on.
+    /// The formula stating that `update` applies to the tuple `(x0, x1, …)`.
     fn covers(&self, update: &Update, state: &str) -> String {
         let mut covers = self.formula(&update.condition, state);
         for (at, &argument) in update.arguments.iter().enumerate() {
@@ -291,7 +291,7 @@ impl Script<'_> {
         (variable(number), self.specification.variables[number].sort)
     }
 
-    /// The first argument has the quantifier, and the operator that it expands to.
+    /// Quantifies `body`. With bounded sorts, joins the instances of `body` by `operator` instead.
     fn quantified(
         &self,
         [quantifier, operator]: [&str; 2],

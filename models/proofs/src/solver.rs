@@ -34,7 +34,7 @@ impl Solver {
     /// z3, with a time limit for each query.
     pub fn z3(limit: Duration) -> Self {
         let arguments = |limit: Duration| {
-            // z3 polls the soft limit, so some of its procedures overrun it. The hard one ends z3.
+            // z3 only polls the soft limit `-t`, and can overrun it. The hard limit `-T` ends z3.
             let hard_limit = format!("-T:{}", limit.as_secs() + 2);
             let limit = format!("-t:{}", limit.as_millis().max(1));
             vec!["-in".into(), limit, hard_limit]
@@ -61,7 +61,7 @@ impl Solver {
         }
     }
 
-    /// The same solver, with at most this time for each query.
+    /// Returns a copy of the solver whose time limit for each query is at most `limit`.
     pub(crate) fn within(&self, limit: Duration) -> Self {
         let limit = self.limit.min(limit);
         Self { limit, ..*self }
@@ -79,7 +79,7 @@ impl Solver {
     }
 
     pub(crate) fn is_satisfiable(&self, script: &str) -> Result<bool, SolverError> {
-        // Solvers skip a command that they reject, so any other output invalidates the verdict.
+        // Solvers skip a command that they reject, so any extra output invalidates the verdict.
         match self.run(&format!("{script}(check-sat)\n"))?.as_str() {
             "sat" => Ok(true),
             "unsat" => Ok(false),

@@ -1,4 +1,4 @@
-//! An abstract protocol as data. Sorts, relations and variables are indexes into its tables.
+//! Represents an abstract protocol. Sorts, relations and variables are indexes into its tables.
 
 use thiserror::Error;
 
@@ -86,7 +86,7 @@ pub(crate) enum Formula {
     Exists(Vec<usize>, Box<Formula>),
 }
 
-/// A formula, and the sentence that states it for people.
+/// A formula, and the sentence that describes it in reports.
 #[derive(Clone, Debug)]
 pub(crate) struct Statement {
     pub sentence: String,

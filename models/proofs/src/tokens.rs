@@ -42,7 +42,7 @@ impl<'a> Tokens<'a> {
         token
     }
 
-    /// Consumes the next token if it is this one.
+    /// Consumes the next token if it equals `token`.
     pub fn accept(&mut self, token: &str) -> bool {
         let is_next = self.peek() == token;
         self.position += usize::from(is_next);

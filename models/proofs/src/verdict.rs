@@ -16,7 +16,7 @@ pub struct Proof {
     pub conjuncts: usize,
     /// The number of queries that the solver refuted.
     pub obligations: usize,
-    /// The number of guards whose removal broke the proof.
+    /// The number of guards that the proof was shown to need.
     pub guards: usize,
 }
 
@@ -48,7 +48,7 @@ pub enum Failure {
          A relation is initially empty unless an `initially` condition mentions it."
     )]
     Stuck,
-    /// The invariant admits an action, but no run does.
+    /// An action is enabled in some state that satisfies the invariant, but in no reachable state.
     #[error("The action {action} is never enabled.\nNo reachable state passes its guard: {guard}")]
     #[non_exhaustive]
     Unreachable {
@@ -69,7 +69,7 @@ impl Failure {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Warning {
-    /// The assumptions exclude every size of a sort but 1.
+    /// The axioms and initial conditions allow `sort` only one element.
     #[error("The axioms and initial conditions allow only one {sort}.")]
     #[non_exhaustive]
     SingleElement {
@@ -92,12 +92,12 @@ pub enum Warning {
     NotReached {
         /// The action's name.
         action: String,
-        /// The search covered all runs of this length.
+        /// The search covered all runs of up to this many steps.
         steps: usize,
-        /// The search covered all sorts of this size.
+        /// The search covered up to this many elements of each sort.
         size: usize,
     },
-    /// The proof also succeeds without one guard, if all other guards stay.
+    /// The proof also succeeds without `guard`, provided that all other guards remain.
     #[error("The proof does not need this guard of {action}: {guard}")]
     #[non_exhaustive]
     NeedlessGuard {
@@ -106,7 +106,7 @@ pub enum Warning {
         /// The guard's sentence.
         guard: String,
     },
-    /// The solver could not tell whether the proof needs a guard.
+    /// The solver could not decide whether the proof needs `guard`.
     #[error("The proof may not need this guard of {action}: {guard} ({error})")]
     #[non_exhaustive]
     UndecidedGuard {

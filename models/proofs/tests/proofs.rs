@@ -1,4 +1,4 @@
-//! The language, the evaluator and the prover. `cargo models prove` runs the real proofs.
+//! Tests the language, the evaluator and the prover. `cargo models prove` runs the real proofs.
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -37,7 +37,7 @@ fn main() -> ExitCode {
         ]
         .map(trial),
     );
-    // CI must not pass because it skipped these tests.
+    // In CI, a missing z3 must fail these tests instead of skipping them.
     let missing = z3().version().err();
     let missing = missing.filter(|_| std::env::var_os("CI").is_none());
     if let Some(missing) = &missing {

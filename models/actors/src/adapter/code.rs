@@ -1,4 +1,4 @@
-//! The places at which a mutant can change the nodes' code.
+//! Defines the hooks through which a mutant changes the nodes' code.
 
 use std::fmt::{self, Debug};
 

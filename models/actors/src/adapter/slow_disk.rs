@@ -1,4 +1,4 @@
-//! A process whose syncs take time, for sampled runs.
+//! Simulates a process whose disk syncs take time, for sampled runs.
 //!
 //! The driver decides which effects wait for the disk, as it does on a node. One sync runs at a
 //! time, and covers all records that were pending when it began.

@@ -22,7 +22,6 @@ const ASSUMPTIONS: &str = "Until the system stabilises, messages are lost, dupli
     processes restart, and timers fire at any moment, apart from those named above. Then faults and \
     bounds end, and timers have the nodes' durations. Messages then take no time, so votes do not split.";
 
-/// A line of JSON.
 #[derive(Serialize)]
 struct Line<'a> {
     #[serde(flatten)]
@@ -103,7 +102,7 @@ impl Search {
         model.clone().with_early_safety(self.early_safety)
     }
 
-    /// Whether a flag asks for a search or for details that the summary does not have.
+    /// Whether a flag requests a non-default search, or details that the summary omits.
     pub fn is_special(&self) -> bool {
         self.selects() || self.worst_run || self.engine != Engine::Quorate || self.search == "full"
     }
@@ -305,7 +304,6 @@ fn lines(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Prints a label followed by a text.
 pub fn item(label: &str, text: &str) {
     let mut lines = lines(text);
     paragraph(&format!(

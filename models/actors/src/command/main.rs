@@ -1,4 +1,4 @@
-//! The command line of `cargo actors`.
+//! Parses the command line of `cargo actors`, and runs the selected command.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -200,7 +200,7 @@ fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Comma
     command
 }
 
-/// The parser. The help of a command omits the flags that it does not use.
+/// Builds the argument parser. Each command's help omits the flags that the command ignores.
 fn parser() -> clap::Command {
     let root = Arguments::command().name(name()).bin_name(name());
     root.mut_subcommands(|command| {

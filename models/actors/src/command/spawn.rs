@@ -1,4 +1,4 @@
-//! The command `spawn`.
+//! Implements the command `spawn`, which runs a model's actors over UDP.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};

@@ -31,7 +31,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     let sizes = |model: &Model| [vec![(search.scoped(model), "", true)], model.larger()].concat();
     let mut all = models.iter().flat_map(sizes).collect_vec();
     if search.format == Format::Json {
-        // Programs rely on the default sizes coming first.
+        // Programs that read the output expect the default sizes first.
         all.sort_by_key(|(_, flags, _)| !flags.is_empty());
     }
     interrupt::listen();
@@ -81,8 +81,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     Ok(check::conclude(search, &assumptions, outcome, has_stopped))
 }
 
-/// Samples a model, and prints the beginning with the highest median. JSON output omits the sample,
-/// because each JSON line must describe a search.
+/// Samples `model`, and prints the result for the `Beginning` with the highest median time. JSON
+/// output omits the sample, because each JSON line must describe a search.
 fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
     let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
     (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);

@@ -1,4 +1,4 @@
-//! One planted bug per model for sampling. `cargo actors` samples each bug's size and property.
+//! Plants one bug per model for sampling. Each bug names the size and the property to sample.
 
 use quorate::protocol::{Input, Protocol};
 use quorate::replicated_log::Timer;

@@ -125,7 +125,7 @@ macro_rules! with_rule {
 
 use with_rule;
 
-/// A restart loses the disk.
+/// Erases the disk whenever the process starts.
 fn forget<P: Protocol>(_: &mut P::State, input: &mut Input<P>) {
     if let Input::Start(disk) = input {
         *disk = P::Durable::default();

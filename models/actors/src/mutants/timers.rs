@@ -1,4 +1,4 @@
-//! Planted bugs that only durations, deadlines or new work expose.
+//! Plants bugs that are exposed only by timer durations, deadlines or new requests.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     });
 }
 
-/// Keeps each message in its follower's window, whatever the follower acknowledges.
+/// Keeps every message in the leader's in-flight window, even after the follower acknowledges it.
 fn leak(progress: &mut PerProcess<Progress<Register>>) {
     for follower in (0..).map(ProcessId).take(progress.iter().len()) {
         if let Sending::Pipeline { in_flight } = &mut progress[follower].sending {

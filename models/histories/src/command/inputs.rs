@@ -9,8 +9,8 @@ use crate::files::Parser;
 /// The extensions of the files that are read in a directory, each optionally followed by `.gz`.
 const EXTENSIONS: [&str; 6] = ["edn", "json", "jsonl", "log", "ndjson", "txt"];
 
-/// The files in which a run stores its history, the most informative first. The last two cannot be
-/// read, but a run that has nothing else must be reported.
+/// The files in which a run stores its history, the most informative first. `test.jepsen` and
+/// `test.fressian` cannot be read, but a run that has no other history must be reported.
 const HISTORIES: [&str; 7] = [
     "history.edn",
     "history.json",
@@ -38,8 +38,8 @@ pub(super) struct Inputs {
     found: BTreeSet<PathBuf>,
     /// The canonical paths of the directories that were read.
     visited: BTreeSet<PathBuf>,
-    /// Symbolic links, each with whether it is inside a run. They are followed last, so that a run
-    /// is reported under its own name and not as `latest`.
+    /// Symbolic links, each with a flag that is set if the link is inside a run. Links are followed
+    /// last, so that a run is reported under its own name and not as `latest`.
     links: VecDeque<(PathBuf, bool)>,
 }
 
@@ -97,7 +97,7 @@ impl Inputs {
                 _ if name == RESULTS || !path.is_file() => return,
                 Some(extension) if !EXTENSIONS.contains(&extension) => return,
                 Some(_) if may_be_history(path) => return self.add(path),
-                // The logs of nodes and the reports of checkers.
+                // These files are the logs of nodes and the reports of checkers.
                 Some("log" | "txt") | None => return,
                 Some(_) => "it does not begin with a valid event",
             }
@@ -155,7 +155,7 @@ fn may_be_history(path: &Path) -> bool {
     parser.is_ok_and(|mut parser| matches!(parser.next(), Some(Ok(_))))
 }
 
-/// The best history file of a directory, if it holds a run of Jepsen or Maelstrom.
+/// The best history file among `paths`, if they are the files of a Jepsen or Maelstrom run.
 fn history_of_run(paths: &[PathBuf]) -> Option<&PathBuf> {
     let rank = |path: &PathBuf| HISTORIES.iter().position(|name| *name == plain_name(path));
     let histories = paths

@@ -174,7 +174,7 @@ impl Judging {
         Ok(history.has_results())
     }
 
-    /// Checks every model that applies, and reports each verdict at once.
+    /// Checks every model that applies, and reports each verdict as soon as it is known.
     fn all_models(&self, history: &dyn Checked, report: &Report<'_>) -> Models {
         let mut models = Models::default();
         for model in Consistency::ALL {

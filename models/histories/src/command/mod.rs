@@ -1,4 +1,4 @@
-//! `cargo models history`: its flags, and their meaning.
+//! Defines and interprets the flags of `cargo models history`.
 
 mod inputs;
 mod judging;
@@ -237,7 +237,6 @@ impl AddedCommand for HistoryCommand {
     }
 }
 
-/// The question that these flags ask.
 fn question(consistency: &str, matches: &ArgMatches) -> Result<Question, UsageError> {
     let delta = matches.get_one::<u64>("delta");
     let k = matches.get_one::<NonZeroU32>("k");

@@ -4,7 +4,6 @@ use quorate::consistency::Consistency;
 
 use crate::workloads::Workload;
 
-/// A question about a history.
 #[derive(Clone, Copy)]
 pub(super) enum Question {
     /// Whether the history satisfies this model.

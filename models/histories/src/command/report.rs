@@ -1,4 +1,4 @@
-//! The verdicts on one file, as text or as JSON.
+//! Reports the verdicts on one file, as text or as JSON.
 
 use std::fmt::Display;
 
@@ -18,10 +18,10 @@ use crate::picture;
 use crate::text::{abridged, counted};
 use crate::workloads::{Summary, Workload};
 
-/// The text shows only this many operations of a violation, and items of an anomaly.
+/// The text report shows at most this many operations per violation, or items per anomaly.
 const SHOWN_MAX: usize = 24;
 
-/// The length of a key or a value in the text, in characters.
+/// The maximum length of a key or a value in the text report, in characters.
 const VALUE_MAX: usize = 200;
 
 /// The verdicts of `--consistency all`.
@@ -41,7 +41,7 @@ impl Models {
         }
     }
 
-    /// The verdict that follows from the verdicts so far, if any.
+    /// The verdict on `model` that the recorded verdicts imply, if any.
     pub fn implied(&self, model: Consistency) -> Option<bool> {
         if self.holding.iter().any(|holding| holding.implies(model)) {
             return Some(true);
@@ -58,7 +58,6 @@ impl Models {
     }
 }
 
-/// A line of JSON.
 #[derive(Serialize)]
 struct JsonLine<'a> {
     file: &'a str,
@@ -70,7 +69,7 @@ struct JsonLine<'a> {
     #[serde(flatten)]
     answer: Answer<'a>,
     assumed: &'a Assumptions,
-    /// An initial value in EDN with which the violation disappears.
+    /// An initial value, written in EDN, that makes the violation disappear.
     #[serde(skip_serializing_if = "Option::is_none")]
     holds_with_initial: Option<String>,
     /// Whether the violation disappears if events with equal times are treated as concurrent.
@@ -205,7 +204,7 @@ impl<'a> Report<'a> {
         self.paragraph(format!("  note: {note}"));
     }
 
-    /// Names the check that begins, for the progress line.
+    /// Shows `check` as the current activity in the progress line.
     pub fn stage(&self, check: impl Display) {
         (self.output).send(Message::Stage(format!("checking {check}")));
     }
@@ -281,7 +280,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Returns a title for the judgement's picture.
+    /// Reports `judgement`, and returns a title for its picture.
     pub fn judgement(
         &self,
         consistency: Consistency,
@@ -339,8 +338,8 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// One verdict of `--consistency all`. With JSON it goes to standard error, so that standard
-    /// output has one line for each file.
+    /// Reports one verdict of `--consistency all`. In JSON format, the verdict goes to standard
+    /// error, so that standard output has one line for each file.
     pub fn model(&self, model: Consistency, holds: Option<bool>) {
         let (file, verdict) = (self.file, verdict(holds));
         self.output.send(match self.format {

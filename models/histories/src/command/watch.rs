@@ -15,11 +15,11 @@ use crate::text::{counted, escaped, escaped_json};
 /// The interval at which the limits are checked.
 const POLL: Duration = Duration::from_millis(20);
 
-/// A progress line appears when nothing else has been printed for this long, or, in a long run, for
-/// a quarter of the run.
+/// A progress line appears when nothing has been printed for this long. A long run waits for a
+/// quarter of the elapsed time instead.
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// The usual stack of a main thread, because some searches are recursive.
+/// The worker's stack is as large as a typical main thread's, because some searches are recursive.
 const STACK: usize = 8 << 20;
 
 #[derive(Clone, Copy)]
@@ -47,7 +47,7 @@ pub(super) enum Message {
     Error(String),
 }
 
-/// The working thread's end of the channel.
+/// The worker thread's end of the channel.
 pub(super) struct Output(SyncSender<Message>);
 
 impl Output {

@@ -1,5 +1,5 @@
-//! Jepsen's `history.txt` and `jepsen.log`. An event has the columns process, type, function and
-//! value, and optionally an error. In a log, the event follows the name of its logger.
+//! Parses Jepsen's `history.txt` and `jepsen.log`. An event has the columns process, type, function
+//! and value, and optionally an error. In a log, the event follows its logger's name.
 
 use std::borrow::Cow;
 
@@ -16,17 +16,17 @@ const PREAMBLE_MAX: u32 = 1000;
 pub(super) enum Columns {
     /// `history.txt`.
     Table {
-        /// Whether the last event had an error or came from the nemesis. Both can span lines.
+        /// Whether the last event may span lines, because it had an error or came from the nemesis.
         may_continue: bool,
     },
-    /// Text that has not yet had a log entry.
+    /// The text before the first log entry.
     Preamble { first_line: u64, lines: u32 },
     /// `jepsen.log`.
     Log,
 }
 
 impl Columns {
-    /// Returns `None` if it needs more text.
+    /// Detects the format from the first line. Returns `None` if that line is incomplete.
     pub fn detect(text: &str, is_last: bool, first_line: u64) -> Option<Self> {
         let line = &text[..line_end(text, 0, is_last).ok()?];
         Some(match has_type(line) {
@@ -73,7 +73,7 @@ impl Columns {
         Ok(step)
     }
 
-    /// Fails if the text has not turned out to be a log.
+    /// Fails if no log entry has followed the preamble.
     pub fn finish(&self) -> Result<(), FileError> {
         match self {
             Self::Preamble { first_line, .. } => Err(FileError::at(
@@ -103,7 +103,7 @@ fn logged_event(line: &str) -> Option<&str> {
     })?;
     let message = message.trim_ascii_start();
     let message = message.strip_prefix("- ").unwrap_or(message);
-    // A damaged event must be an error, so a number and a tab suffice.
+    // A number and a tab also mark an event, so that a damaged event is reported, not skipped.
     let is_numbered = || {
         let process = message.split('\t').next();
         process.is_some_and(|process| process.trim().parse::<i64>().is_ok())

@@ -74,7 +74,7 @@ impl<'a> Reader<'a> {
         Self { text, at, quota }
     }
 
-    /// Parses a value inside another one.
+    /// Parses a nested value, and counts it against `quota`.
     fn element(&mut self, depth: usize) -> Result<Datum, Problem> {
         let element = self.value(depth)?;
         let element = self.quota.count(element);
@@ -90,7 +90,7 @@ impl<'a> Reader<'a> {
         byte.copied().ok_or(Problem::Incomplete)
     }
 
-    /// The text from an offset to the current one.
+    /// The text between the offset `from` and the current position.
     fn since(&self, from: usize) -> &'a str {
         &self.text[from..self.at]
     }
@@ -121,7 +121,7 @@ impl<'a> Reader<'a> {
         Ok(is_next)
     }
 
-    /// Consumes one byte, and then all bytes before a delimiter.
+    /// Consumes one byte, and then all bytes up to the next delimiter.
     fn token(&mut self) -> Result<&'a str, Problem> {
         let from = self.at;
         self.at += 1;

@@ -9,7 +9,7 @@ type Input<'a> = Box<dyn BufRead + 'a>;
 /// A gzip file may expand to this many bytes, plus [`EXPANSION_MAX`] times its own size.
 const EXPANSION_FREE: u64 = 64 << 20;
 
-/// Histories compress about 10 to 30 times, and gzip cannot exceed about 1,000.
+/// Histories have a compression ratio of about 10 to 30. The highest ratio of gzip is about 1,000.
 const EXPANSION_MAX: u64 = 200;
 
 /// The first bytes of formats that are recognised but not read, and the advice for each.
@@ -24,7 +24,7 @@ const UNSUPPORTED: [(&[u8], &str); 8] = [
     (b"JEPSEN", "in Jepsen's binary format; use history.edn"),
 ];
 
-/// The text as UTF-8, and the names of the encodings that were removed.
+/// Returns `input` decoded to UTF-8, and the names of its original encodings.
 pub(super) fn decoded(input: Input<'_>) -> io::Result<(Input<'_>, Vec<&'static str>)> {
     let mut encodings = Vec::new();
     let (mut start, mut input) = peeked(input)?;
@@ -64,7 +64,7 @@ fn peeked(mut input: Input<'_>) -> io::Result<(Vec<u8>, Input<'_>)> {
 }
 
 struct Gzip<'a> {
-    /// The limit of the `Take` counts the compressed bytes.
+    /// The `Take` only counts compressed bytes: its limit falls by one for each byte read.
     decoder: MultiGzDecoder<io::Take<Input<'a>>>,
     produced: u64,
 }

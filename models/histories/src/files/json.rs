@@ -1,4 +1,4 @@
-//! Events as JSON objects.
+//! Parses events that are written as JSON objects.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -23,7 +23,7 @@ pub(super) fn event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Parsed {
 }
 
 /// A fast path for the usual event: one line of integers, nulls and strings without escapes.
-/// Returns its length, or `None` for anything else, including every error.
+/// Returns the event's length, or `None` for any other text, including invalid JSON.
 fn plain_event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Option<usize> {
     let mut plain = Plain { text, at: 1 };
     loop {
@@ -120,7 +120,7 @@ fn problem(text: &str, error: &serde_json::Error) -> Problem {
     let lines = text.split_inclusive('\n');
     let earlier = lines.take(error.line().saturating_sub(1));
     let offset = earlier.map(str::len).sum::<usize>() + error.column();
-    // A number that is cut off in an ignored field is reported as invalid, not as incomplete.
+    // serde_json reports a truncated number in an ignored field as invalid, not as incomplete.
     if error.is_eof() || offset >= text.len() {
         return Problem::Incomplete;
     }

@@ -47,7 +47,7 @@ pub struct FileError {
     pub message: String,
 }
 
-/// The length of a message in characters, beyond which its middle is omitted.
+/// A message with more characters than this has its middle omitted.
 const MESSAGE_MAX: usize = 400;
 
 impl FileError {
@@ -91,7 +91,7 @@ pub fn events<'a>(input: impl BufRead + 'a) -> Result<Events<'a>, FileError> {
     })))
 }
 
-/// An iterator over the records of a file, which holds only the current record's text in memory.
+/// Iterates over the records of a file, and holds only the current record's text in memory.
 pub(crate) struct Parser<'a> {
     window: Window<'a>,
     syntax: Syntax,
@@ -106,7 +106,7 @@ pub(crate) struct Parser<'a> {
 pub(crate) struct Description {
     /// The format's name, such as "EDN (gzip)".
     pub format: String,
-    /// Whether there has been an event, including those of the nemesis.
+    /// Whether the parser has seen any event. Events of the nemesis count.
     pub has_events: bool,
     /// The line of an event that has neither a closing bracket nor a newline.
     pub unterminated_line: Option<u32>,

@@ -23,7 +23,7 @@ pub(super) enum Step {
 
 pub(super) type Parsed = Result<Step, Problem>;
 
-/// The offset at which the line that contains the offset `from` ends.
+/// Returns the offset of the first line ending at or after `from`.
 pub(super) fn line_end(text: &str, from: usize, is_last: bool) -> Result<usize, Problem> {
     let is_end = |byte: &u8| matches!(byte, b'\n' | b'\r');
     match text.as_bytes()[from..].iter().position(is_end) {

@@ -1,4 +1,4 @@
-//! The meaning of an event's fields, which is the same in every format.
+//! Interprets an event's fields, which mean the same in every format.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -8,13 +8,13 @@ use super::FileError;
 use crate::datum::Datum;
 use crate::event::{Event, Function, Process};
 
-/// The latest time of an event, in nanoseconds. Later moments must still fit in 64 bits.
+/// The maximum time of an event, in nanoseconds. Later moments must still fit in 64 bits.
 const TIME_MAX: u64 = 1 << 62;
 
 /// The position of an event in its file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
-    /// The line number, from 1. It saturates at 32 bits, because smaller records move faster.
+    /// The line number, from 1. It saturates at `u32::MAX`, which keeps records cheap to move.
     pub line: u32,
     /// The byte column, from 1. Present only if the line has an earlier event.
     pub column: Option<NonZeroU32>,
@@ -77,7 +77,7 @@ pub(super) enum Field<'f, 'a> {
 }
 
 impl<'a> Fields<'a> {
-    /// Fails if the field is a duplicate.
+    /// Returns where to store the field `name`. Fails if the event already has that field.
     #[inline(always)]
     pub fn field(&mut self, name: &str) -> Result<Field<'_, 'a>, String> {
         let (bit, field) = match name {
@@ -144,7 +144,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Some converters from EDN to JSON keep the colon of a keyword.
+/// Returns `field` without a leading colon, which some converters from EDN to JSON keep.
 fn word<'a>(field: &'a Option<Cow<'_, str>>, name: &str) -> Result<&'a str, String> {
     match field {
         Some(word) => Ok(word.strip_prefix(':').unwrap_or(word)),

@@ -17,7 +17,7 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    /// Returns `None` if it needs more text. `text` begins on `line`, after any white space.
+    /// Returns `None` if `text` is too short. `text` begins on `line`, after any white space.
     pub fn detect(text: &str, is_last: bool, line: u64) -> Option<Self> {
         let mut marks = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
         let is_json = match [marks.next(), marks.next(), marks.next()] {
@@ -45,7 +45,7 @@ impl Syntax {
         }
     }
 
-    /// Parses the start of `text`, which is not white space.
+    /// Parses the next item of `text`, which must not begin with white space.
     pub fn next<'a>(&mut self, text: &'a str, is_last: bool, fields: &mut Fields<'a>) -> Parsed {
         let (is_json, closing) = match self {
             Self::Maps { is_json, closing } => (*is_json, closing),

@@ -1,4 +1,4 @@
-//! The part of a file that has been read but not yet parsed.
+//! Buffers the part of a file that has been read but not yet parsed.
 
 use std::io::{BufRead, ErrorKind};
 use std::num::NonZeroU32;
@@ -6,10 +6,10 @@ use std::num::NonZeroU32;
 use super::FileError;
 use super::record::Place;
 
-/// The limit on an event or a line of a log, in bytes.
+/// The maximum length of an event or a log line, in bytes.
 const EVENT_MAX: usize = 64 << 20;
 
-/// The most bytes that one read adds.
+/// The maximum number of bytes that one read adds to the window.
 const CHUNK: usize = 64 << 10;
 
 /// An incomplete event below this size is parsed again after every read, so that an error in a live
@@ -72,7 +72,7 @@ impl<'a> Window<'a> {
 
     pub fn advance(&mut self, length: usize) {
         let mut passed = &self.buffer.as_bytes()[self.parsed..self.parsed + length];
-        // Both methods use the standard library's fast search for a byte.
+        // `contains` and `skip_until` use the standard library's fast byte search.
         while passed.contains(&b'\n') {
             passed.skip_until(b'\n').ok();
             self.line += 1;
@@ -105,7 +105,7 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// Reads more. A long event doubles the window, so repeated parsing takes linear time.
+    /// Reads more input. A long event doubles the window, so repeated parsing takes linear time.
     pub fn grow(&mut self) -> Result<(), FileError> {
         self.buffer.drain(..self.parsed);
         self.parsed = 0;
@@ -138,8 +138,8 @@ impl<'a> Window<'a> {
     }
 }
 
-/// Moves the bytes to the text, except for an incomplete last character. Bytes that are not UTF-8
-/// are read as Latin-1, so they remain distinct from each other.
+/// Moves `bytes` into `text`, except for an incomplete last character. Bytes that are not UTF-8 are
+/// read as Latin-1, so they remain distinct from each other.
 fn decode(bytes: &mut Vec<u8>, text: &mut String) {
     if let Ok(valid) = str::from_utf8(bytes) {
         text.push_str(valid);

@@ -35,20 +35,20 @@ pub(super) struct Clock {
 
 /// The result of ordering the events.
 pub(super) struct Order {
-    /// The moment of each event by its number, or `None` if the numbers are the moments.
+    /// The moments, indexed by event number. `None` means that each event's moment is its number.
     pub moments: Option<Vec<Moment>>,
     /// Whether the moments are nanoseconds.
     pub has_times: bool,
     pub is_reordered: bool,
-    /// Whether equal times were made concurrent as far as possible, regardless of the lines.
+    /// Whether events with equal times were made concurrent where possible, ignoring line order.
     pub is_sorted: bool,
-    /// The first and last moment of each group of events that have the same time, and in which one
-    /// session's completion had to be put before another session's invocation.
+    /// The first and last moment of each tie. A tie is a group of events with the same time, in
+    /// which one session's completion had to be put before another session's invocation.
     pub ties: Vec<(Moment, Moment)>,
 }
 
 impl Clock {
-    /// Returns the event's number, from 0.
+    /// Records an event, and returns its number, counted from 0.
     pub fn tick(&mut self, session: Session, record: &Record) -> Result<u64, String> {
         if let Some(whole) = record.event.time {
             let stamp = Stamp {
@@ -77,8 +77,8 @@ impl Clock {
         Ok(self.events - 1)
     }
 
-    /// Gives every event its own moment. With `uses_times`, a moment is the event's time, or one
-    /// nanosecond after the previous event. Otherwise it is the event's rank.
+    /// Gives every event a distinct moment. With `uses_times`, the moment is the event's time, but
+    /// at least 1 ns after the previous moment. Without `uses_times`, it is the event's rank.
     pub fn finish(
         self,
         uses_times: bool,
@@ -128,7 +128,7 @@ impl Clock {
         })
     }
 
-    /// The first and last event of each run of lines that have one time and several sessions.
+    /// The first and last event of each group of adjacent, simultaneous events of several sessions.
     fn ties_of_lines(&self) -> Vec<(usize, usize)> {
         let (mut ties, mut first) = (Vec::new(), 0);
         for group in (self.stamps).chunk_by(|one, other| one.time() == other.time()) {
@@ -140,7 +140,7 @@ impl Clock {
         ties
     }
 
-    /// The events by time, and the first and last event of each tie that had to be broken.
+    /// Returns the events sorted by time, and the first and last event of each broken tie.
     ///
     /// Among events with the same time, invocations come first and completions last, so that their
     /// operations overlap. However, a completion must precede its own session's next invocation. If

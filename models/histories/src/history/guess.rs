@@ -1,4 +1,4 @@
-//! Infers from the first events whether a history has independent keys, and its type of object.
+//! Infers from a history's first events its object type and whether it has independent keys.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ use crate::files::record::{Record, Synonym, refusal};
 
 pub(super) type Source<'a> = Box<dyn Iterator<Item = Result<Record, FileError>> + 'a>;
 
-/// The records of a file with their keys separated, and with a lookahead for guesses.
+/// Yields a file's records with keys split from values. `ahead` buffers records for inference.
 pub(super) struct Records<'a> {
     source: Source<'a>,
     ahead: VecDeque<Record>,
@@ -18,7 +18,7 @@ pub(super) struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// Infers the keys if they are `None`.
+    /// If `keys` is `None`, infers it from the first records.
     pub fn new(source: Source<'a>, keys: Option<Keys>) -> Result<Self, FileError> {
         let mut records = Self {
             source,
@@ -74,10 +74,10 @@ pub(super) enum Keys {
     Inferred,
     /// Pairs are ordinary values, because an operation was invoked without a key.
     Absent {
-        /// Whether every written or added value so far was a pair. `None` before the first one.
+        /// Whether every written or added value was a pair. `None` until a write or an add occurs.
         writes_pairs: Option<bool>,
     },
-    /// Pairs are ordinary values, because the read of a set on this line returned no key.
+    /// Pairs are ordinary values, because a read of a set returned no key. Holds the read's line.
     Contradicted(u32),
 }
 
@@ -229,13 +229,13 @@ impl Keys {
     }
 }
 
-/// Infers the object type from the first function unique to one type, or for `add` from a read.
+/// Infers the object type from the first function unique to one type. Reads disambiguate `add`.
 pub(super) fn object(
     records: &mut Records<'_>,
     reading: &Reading,
 ) -> Result<ObjectKind, FileError> {
     let (mut has_adds, mut has_swaps) = (false, false);
-    // The first reads of each kind of value.
+    // Each variable records the first read that returned its kind of value.
     let (mut number, mut map, mut empty_list, mut list) = (None, None, None, None);
     let mut cursor = 0;
     while let Some(record) = records.peek(&mut cursor)? {

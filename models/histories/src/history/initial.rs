@@ -1,8 +1,8 @@
-//! Per-register initial values, and the alternatives that a history's first reads suggest.
+//! Gives registers their own initial values, and suggests initial values from the first reads.
 //!
-//! A specification has one initial value for all its registers. To give a register another one, the
-//! two values are exchanged in all operations on that register. That changes no verdict, and a
-//! second exchange restores the operations for a report.
+//! A specification has one initial value that is common to all its registers. To give a register
+//! its own initial value, this module exchanges the two values in all operations on that register.
+//! The exchange changes no verdict, and a second exchange restores the operations for a report.
 
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
 
-/// The initial values that override the common one, by the register's interned key.
+/// Maps a register's interned key to its own initial value, which overrides the common value.
 pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
 
-/// The number of alternatives that are tried, because each costs another search.
+/// The maximum number of alternative initial values to try. Each costs another search.
 const ALTERNATIVES_MAX: usize = 3;
 
 /// A plausible initial value.
@@ -53,7 +53,7 @@ impl<S> Alternative<S> {
     }
 }
 
-/// The initial value of a type of object. The defaults are for objects that always start empty.
+/// Handles an object type's initial value. The default methods suit objects that start empty.
 pub(super) trait Initial: Notation + NilReads {
     /// Whether [`exchange`](Self::exchange) is implemented.
     const HAS_REGISTERS: bool = false;
@@ -185,8 +185,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Gives each register the first value that a read returned without a possible writer, or else
-    /// the first value that was read from it.
+    /// Suggests for each register the first read result that no write can explain. If there is no
+    /// such result, suggests the first value that was read from the register.
     fn alternatives(
         &self,
         operations: &[Call<Self>],
@@ -264,7 +264,7 @@ impl Initial for Counter {
             Some(CounterResponse::Value(value)) => Some((call, value)),
             _ => None,
         });
-        // A read saw at least the adds that preceded it, and at most those that it did not precede.
+        // A read saw every add that preceded it, and may have seen any concurrent add.
         let observed = reads.take(ALTERNATIVES_MAX).flat_map(|(read, value)| {
             let without = |is_seen: &dyn Fn(&Call<Self>) -> bool| {
                 let mut seen = operations
@@ -309,8 +309,8 @@ pub(super) fn as_in_json(datum: Datum) -> Datum {
     }
 }
 
-/// Interns a map of initial values, and also returns its keys that are not among `registers`. A
-/// keyword and a string with the same name stand for each other.
+/// Interns the initial values in `entries`, and also returns the keys that are not in `registers`.
+/// A keyword and a string with the same name count as the same key.
 pub(super) fn own_values(
     entries: Vec<(Datum, Datum)>,
     registers: &HashSet<DatumId>,

@@ -45,7 +45,7 @@ pub struct Reading {
 
 /// A history that was read from a file.
 pub trait FileHistory {
-    /// The object's name.
+    /// The name of the object's type, such as "register".
     fn object_kind(&self) -> &'static str;
 
     /// The number of operations, excluding those that failed.
@@ -98,7 +98,7 @@ pub trait FileHistory {
 /// A verdict on one object of a history, or on all objects.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Judgement {
-    /// The object; `None` for all.
+    /// The name of the object, or `None` if the verdict covers all objects.
     pub object: Option<String>,
     /// The number of operations that were checked.
     pub operations: usize,
@@ -114,7 +114,7 @@ pub enum Finding {
     /// The history violates the model because of these operations: see
     /// [`quorate::consistency::Violation`].
     Violated(Vec<ToldOperation>),
-    /// The budget was too small.
+    /// The search exhausted its budget before it reached a verdict.
     Undecided,
 }
 
@@ -122,7 +122,7 @@ pub enum Finding {
 /// operation by the line of its invocation.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reason {
-    /// Orders of operations.
+    /// The orders of operations that explain the history.
     pub orders: Vec<Vec<u64>>,
     /// Each read, with the write that it observed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -134,16 +134,16 @@ pub struct Reason {
 pub struct ToldOperation {
     /// The process.
     pub process: String,
-    /// The rank of its invocation among the reported events, from 1.
+    /// The rank of the operation's invocation among the reported events, from 1.
     pub invoked: u64,
-    /// The rank of its response, or `None` if its outcome is unknown.
+    /// The rank of the operation's response, or `None` if the outcome is unknown.
     pub returned: Option<u64>,
     /// The request, and what is known of the response.
     #[serde(rename = "operation")]
     pub text: String,
 }
 
-/// The operations on a history that only the command needs.
+/// The methods of a history that only the `history` command needs.
 pub(crate) trait Checked: FileHistory {
     fn assumptions(&self) -> &Assumptions;
 
@@ -158,7 +158,7 @@ pub(crate) trait Checked: FileHistory {
         report: &mut dyn FnMut(Judgement, Hints),
     ) -> Result<(), Inapplicable>;
 
-    /// The hints for a violation of the model by the whole history.
+    /// Returns the hints for the whole history, which violates `consistency`.
     fn hints(&self, consistency: Consistency, budget: Budget) -> Hints;
 
     /// Whether any operation is known to have taken effect.
@@ -185,7 +185,7 @@ pub(crate) struct Assumptions {
     pub has_events: bool,
     #[serde(skip)]
     pub has_unordered_drains: bool,
-    /// Whether equal times were taken as concurrent, and not in the order of their lines.
+    /// Whether events with equal times were treated as concurrent instead of ordered by line.
     #[serde(skip)]
     pub overlaps_ties: bool,
 }

@@ -1,4 +1,4 @@
-//! Knossos's interpretation of a read of nil: the value is unknown, so any state allows it.
+//! Treats a read of nil as Knossos does: the value is unknown, so any state allows the read.
 
 use quorate::consistency::{
     Call, Counter, Map, MultiRegister, Mutex, Part, Queue, Register, RegisterResponse, Set,
@@ -11,7 +11,7 @@ use crate::datum::DatumId;
 pub(super) trait NilReads: Specification + Sized {
     const IGNORES_NIL_READS: bool = false;
 
-    /// Discards the results of the operation that are `nil`, and returns whether there were any.
+    /// Discards the operation's `nil` results, and returns whether there were any.
     fn ignore_nil_reads(_: &mut Call<Self>, _nil: DatumId) -> bool {
         false
     }

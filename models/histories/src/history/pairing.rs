@@ -28,7 +28,7 @@ pub(super) struct Paired<S: Notation> {
     /// The number of processes in the file. Drains can add sessions to `names`.
     pub sessions: usize,
     pub order: Order,
-    /// Whether other events lie within a drain, so that the order of its elements is not checked.
+    /// Whether another event occurs during a drain. That drain's element order is then not checked.
     pub has_unordered_drains: bool,
 }
 
@@ -96,7 +96,7 @@ impl Sessions {
         Ok(())
     }
 
-    /// Returns the event's session, its number, and the operation that it invokes or completes.
+    /// Returns the event's session and number, and the operation that it invokes or completes.
     fn add(&mut self, record: &Record) -> Result<(Session, u64, Pending), String> {
         let event = &record.event;
         let process = &event.process;
@@ -166,7 +166,7 @@ impl Sessions {
     }
 }
 
-/// The number of a name, which is appended to `names` if it is new.
+/// Returns the index of `name` in `names`, after appending `name` if it is new.
 fn number<T: Clone + Eq + std::hash::Hash>(
     numbers: &mut HashMap<T, u32>,
     names: &mut Vec<T>,

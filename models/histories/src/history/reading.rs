@@ -1,4 +1,4 @@
-//! The steps from a file to a history: parse, infer the keys and the object, and pair the events.
+//! Turns a file into a history: parses it, infers the keys and the object type, and pairs events.
 
 use std::io::BufRead;
 use std::sync::mpsc;
@@ -26,7 +26,7 @@ pub(crate) struct Options {
     pub has_no_keys: bool,
     pub ignores_times: bool,
     pub ignores_nil_reads: bool,
-    /// Equal times are concurrent even if the lines are in the order of their times.
+    /// Whether events with equal times are concurrent even if the file is sorted by time.
     pub overlaps_ties: bool,
 }
 

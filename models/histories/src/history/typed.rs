@@ -1,4 +1,4 @@
-//! A history with a known type of object, and its checks.
+//! Checks a history whose object type is known.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -219,7 +219,7 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// The hints for a violation by these operations. `holds` checks a variant of them.
+    /// Returns the hints for a violation in `operations`. `holds` checks each modified history.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),
@@ -284,8 +284,8 @@ impl<S: Initial> Typed<S> {
         is_changed.then_some(operations)
     }
 
-    /// Extends each operation over the whole tie in which it begins or ends. This also lets one
-    /// session's operations overlap, so only a violation of the result is conclusive.
+    /// Extends each operation over the whole tie in which it begins or ends. One session's
+    /// operations may then overlap too, so a verdict on them is conclusive only if it is negative.
     fn with_overlapping_ties(&self, operations: &[Call<S>]) -> Vec<Call<S>> {
         let ties = &self.paired.order.ties;
         let span = |moment| match ties.get(ties.partition_point(|(_, last)| *last < moment)) {

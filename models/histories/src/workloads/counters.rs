@@ -1,4 +1,4 @@
-//! The workloads `counter`, `g-counter` and `pn-counter`.
+//! Checks the workloads `counter`, `g-counter` and `pn-counter`.
 
 use itertools::Itertools;
 use quorate::consistency::{Call, Counter, CounterRequest, CounterResponse, Moment};
@@ -10,10 +10,10 @@ use crate::datum::Data;
 /// An inclusive range of sums. Sums of 64-bit numbers cannot overflow it.
 type Range = (i128, i128);
 
-/// Beyond this many separate ranges of possible sums, only their bounds are kept.
+/// If the possible sums form more ranges than this, only the overall bounds are kept.
 const RANGES_MAX: usize = 256;
 
-/// The sums of the negative and of the positive adds, before each moment.
+/// Running totals over time: one of the negative adds, and one of the positive adds.
 struct Totals(Vec<(Moment, Range)>);
 
 impl Totals {

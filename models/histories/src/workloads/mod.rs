@@ -1,5 +1,5 @@
-//! Checks for eventual consistency, which follow the definitions of Jepsen's and Maelstrom's
-//! checkers. None of them searches.
+//! Checks eventual consistency as Jepsen's and Maelstrom's checkers define it. None of these checks
+//! needs a search.
 
 mod counters;
 mod queues;
@@ -54,10 +54,10 @@ impl Workload {
 pub(crate) struct Summary {
     pub object: Option<String>,
     pub operations: usize,
-    /// The sizes of what was checked, each with a noun in the singular.
+    /// The number of checked items of each kind. A singular noun names the kind.
     pub counts: Vec<(&'static str, usize)>,
     pub anomalies: Vec<Anomaly>,
-    /// Why the history is undecided if it has no violation.
+    /// The reason why the history is undecided. A violation takes precedence.
     pub undecided: Option<&'static str>,
     /// Whether the workload holds only because there was nothing to check.
     pub is_vacuous: bool,

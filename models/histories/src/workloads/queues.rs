@@ -1,4 +1,4 @@
-//! The workload `queue`, which Jepsen calls `total-queue`. It ignores the order of the elements.
+//! Checks the workload `queue` (Jepsen's `total-queue`), which ignores the order of elements.
 
 use std::iter::repeat_n;
 

@@ -1,4 +1,4 @@
-//! The workloads `set`, `set-full`, `g-set` and `broadcast`.
+//! Checks the workloads `set`, `set-full`, `g-set` and `broadcast`.
 
 use hashbrown::HashMap;
 use quorate::consistency::{Call, Moment, Set, SetRequest, SetResponse};
@@ -11,7 +11,7 @@ use crate::datum::{Data, DatumId};
 #[derive(Default)]
 struct Element {
     is_attempted: bool,
-    /// The earliest return of an add.
+    /// The earliest moment at which an add of the element returned.
     acknowledged: Option<Moment>,
     /// The earliest return of an add or of a read that contains the element.
     known: Option<Moment>,
@@ -44,7 +44,7 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // A read may be merely stale if its process went on to try another one.
+        // A read may be merely stale if its process later attempted another read.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {
