@@ -337,3 +337,27 @@ fn rounds_find_a_bug_that_needs_a_message_of_another_round_and_refuse_one_of_liv
     let (status, text) = run("check raft --rounds --mutant needs-all-servers");
     assert!(status == 2 && text.contains("omit --rounds"), "{text}");
 }
+
+#[test]
+#[ignore = "slow: .ci/nightly runs it"]
+fn json_begins_with_the_four_default_sizes_which_are_also_safe_after_stabilisation() {
+    let output = crate::command("--format json").output().unwrap();
+    assert!(output.status.success());
+    let mut lines = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<Value>();
+    for model in Model::all() {
+        let line = lines.next().unwrap().unwrap();
+        let facts = [
+            &line["model"],
+            &line["instance"],
+            &line["properties"][0]["reason"][0],
+        ];
+        assert_eq!(
+            facts,
+            [
+                model.names().report,
+                "actors",
+                "before and after stabilisation"
+            ]
+        );
+    }
+}

@@ -271,3 +271,25 @@ fn random_models_have_the_same_verdicts_with_and_without_scopes() {
     let seen = verdicts.filter(|it| it.1.is_some()).unique().collect_vec();
     assert_eq!(seen.len(), 8, "{seen:?}");
 }
+
+#[test]
+fn a_violation_that_needs_300_heartbeats_of_drift_is_not_hidden_by_hulls() {
+    // The timers alternate until the faster one has gained a whole period.
+    let (fast, slow) = (SetFor(0, 299, 299), SetFor(1, 300, 300));
+    let node = script(&[
+        (0, Start, &[fast, slow]),
+        (ANY, Timer(0), &[Increment, fast]),
+        (ANY, Timer(1), &[Become(0), slow]),
+    ]);
+    let check = actors(lossy([node])).always(GOAL, |all, _| *all[0] < 2);
+    let report = check.partial_synchrony().timed_from_start().check();
+    assert!(
+        property(&report, GOAL)
+            .counterexample
+            .as_ref()
+            .unwrap()
+            .steps
+            .len()
+            > 590
+    );
+}

@@ -11,8 +11,8 @@ use serde::Serialize;
 /// The interval at which a client repeats a command after stabilisation.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
 
-/// The size limit for the log entries in one message. Each entry counts as 8 bytes, so 256 fit. As
-/// JSON they take less than 60,000 bytes, and a datagram of `spawn` holds 65,507.
+/// Limits a message to 256 log entries, which count as 8 bytes each. The JSON of such a message
+/// still fits into one UDP datagram, as `cargo actors spawn` requires.
 pub const MESSAGE_BYTES_MAX: usize = 2048;
 
 fn in_milliseconds(duration: Duration) -> u32 {

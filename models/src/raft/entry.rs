@@ -162,7 +162,7 @@ impl Declaration for RaftEntry {
             settles,
             ..
         } = &parameters.added;
-        // With `--settles`, heartbeats start at stabilisation at the latest.
+        // With `--settles`, heartbeats start no later than stabilisation.
         let mut released = parameters.released.clone();
         released.heartbeats |= settles.settles;
         released.validate()?;

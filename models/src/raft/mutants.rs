@@ -115,7 +115,7 @@ wrong_rule!(
     }
 );
 wrong_rule!(
-    /// Any two servers intersect every election quorum only if the cluster has at most four.
+    /// With five or more servers, an election quorum can miss both copies of an entry.
     CommitsWithTwo,
     fn is_quorum(
         &self,

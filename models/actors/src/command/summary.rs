@@ -28,7 +28,17 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     if search.is_special() {
         return check::run(&models, search);
     }
-    let sizes = |model: &Model| [vec![(search.scoped(model), "", true)], model.larger()].concat();
+    let sizes = |model: &Model| {
+        let first = match model {
+            // For the logs, safety after stabilisation costs as much as all other properties.
+            // The released JSON includes it, so only the table omits it.
+            Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
+                model.clone().with_early_safety(true)
+            }
+            _ => search.scoped(model),
+        };
+        [vec![(first, "", true)], model.larger()].concat()
+    };
     let mut all = models.iter().flat_map(sizes).collect_vec();
     if search.format == Format::Json {
         // Programs that read the output expect the default sizes first.
@@ -134,6 +144,6 @@ fn print_row(model: &Model, report: &Report) {
         .iter()
         .filter(|it| it.holds == Some(false))
     {
-        paragraph(&format!("  ✗ as expected, it is false that {}", it.name));
+        paragraph(&format!("  ✗ {} (violated, as expected)", it.name));
     }
 }

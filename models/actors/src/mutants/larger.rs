@@ -73,7 +73,8 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "counts-old-votes",
             "Election Safety",
             "a candidate counts the votes of earlier terms",
-        ),
+        )
+        .at(sizes::THREE_TERMS),
         with_rule!(
             raft::Rules,
             fn is_up_to_date(&self, candidate: Position, own: Position) -> bool {

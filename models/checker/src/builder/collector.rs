@@ -179,6 +179,26 @@ impl<'a> Collector<'a> {
         Ok(())
     }
 
+    /// Keeps the shortest run for each property. Each item has a length, a seed and a property.
+    fn observe(&mut self, trial: &Trial<'_>, found: Vec<(usize, u64, usize)>) {
+        for (states, seed, index) in found.into_iter().sorted().unique_by(|it| it.2) {
+            let it = &mut self.report.observations[index];
+            it.seed = Some(seed);
+            if it.expected != it.is_witness {
+                let (name, trial) = (
+                    it.property,
+                    Trial {
+                        seed,
+                        recorded: 0..states,
+                        ..trial.clone()
+                    },
+                );
+                self.report.observations[index].counterexample =
+                    Some(self.record(&trial, name, true));
+            }
+        }
+    }
+
     fn record(&mut self, trial: &Trial<'_>, title: &'static str, is_violation: bool) -> RunReport {
         let (_, course) = trial.run(
             self.sampler,
@@ -216,6 +236,7 @@ impl<'a> Collector<'a> {
                 catch_unwind(AssertUnwindSafe(run))
                     .map(|(wait, course)| (wait, course.shown, course.has_relapsed))
             });
+            let mut found = Vec::new();
             for (&seed, result) in batch.iter().zip(results) {
                 let (wait, shown, has_relapsed) = result.map_err(|it| {
                     self.report.panic = Some(format!("{} (seed {seed})", panic_message(&*it)));
@@ -226,25 +247,13 @@ impl<'a> Collector<'a> {
                     return self.run_all(trial);
                 }
                 waits.extend(wait.map(|it| (seed, it)));
-                for (index, states) in shown {
-                    let it = &mut self.report.observations[index];
-                    if *it.seed.get_or_insert(seed) == seed
-                        && it.counterexample.is_none()
-                        && it.expected != it.is_witness
-                    {
-                        let name = it.property;
-                        self.report.observations[index].counterexample = Some(self.record(
-                            &Trial {
-                                seed,
-                                recorded: 0..states,
-                                ..trial.clone()
-                            },
-                            name,
-                            true,
-                        ));
-                    }
-                }
+                found.extend(
+                    shown
+                        .into_iter()
+                        .map(|(index, states)| (states, seed, index)),
+                );
             }
+            self.observe(trial, found);
             self.monitor
                 .limit(0, 0)
                 .and_then(|it| it.stopped())

@@ -1,4 +1,4 @@
-//! [`run`] performs every check: of an instance or a mutant, by a search or by random walks.
+//! All searches and random walks of instances and mutants go through [`run`].
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 

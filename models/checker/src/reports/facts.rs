@@ -54,7 +54,7 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // An unexpected violation is already printed with its final state, so do not repeat it.
+    // If the property was expected to hold, the report already prints the final state.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

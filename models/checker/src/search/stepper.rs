@@ -151,7 +151,7 @@ pub struct Successors<'a> {
     classes: Option<&'a Classes>,
     known_classes: KnownClasses,
     pub(crate) list: Vec<Successor>,
-    /// Pairs of a property's index and the target of its witness step from the current state.
+    /// The steps from the current state that show a property, as `(property, next state)`.
     pub(crate) witnessed: Vec<(usize, Fingerprint)>,
     /// How many actions of the current state were begun.
     pub(crate) begun: u32,

@@ -47,7 +47,7 @@ pub struct Observation {
     pub is_witness: bool,
     /// Whether the property is expected to hold.
     pub expected: bool,
-    /// The seed of the first run that violated the invariant or reached the witness.
+    /// The seed of a run that violated the invariant or reached the witness.
     pub seed: Option<u64>,
     /// The run with that seed, if its result is unexpected.
     pub counterexample: Option<RunReport>,

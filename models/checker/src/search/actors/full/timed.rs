@@ -137,6 +137,10 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
             );
         }
     };
+    if model.is_timed_from_start {
+        progress.unique += stable.configurations();
+        progress.generated += stable.configurations();
+    }
     progress.depth = states.way_to((states.origins.len() as Id - 1, 0)).len();
     let mut conclusions = Conclusions {
         parts,
@@ -206,7 +210,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
             Ok(Reduced { exploration, facts }) => {
                 found.verdicts.extend(exploration.verdicts);
                 (conclusions.facts, found.end) = (facts, exploration.end);
-                if others.is_empty() {
+                if others.is_empty() || model.is_timed_from_start {
                     found.progress = exploration.progress;
                 }
             }

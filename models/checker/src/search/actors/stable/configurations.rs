@@ -64,7 +64,7 @@ pub struct Configurations {
     pub safety: Option<Safety>,
     /// The number of words in a configuration.
     pub width: usize,
-    all: Lists,
+    pub all: Lists,
     /// The goals of each configuration. Empty if safety is checked.
     goals: Vec<Goals>,
     /// The unscoped properties that each configuration violates.

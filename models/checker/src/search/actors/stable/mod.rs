@@ -158,6 +158,10 @@ impl Searches {
         Self(searches)
     }
 
+    pub fn configurations(&self) -> usize {
+        self.0.iter().map(|it| it.configurations.all.len()).sum()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
