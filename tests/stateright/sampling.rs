@@ -3,9 +3,9 @@
 use std::num::NonZeroU16;
 
 use itertools::Itertools;
-use quorate_checker::report::{Outcome, SampleReport};
+use quorate_checker::report::Outcome;
 use quorate_checker::{
-    Beginning, Liveness, ModelCheck, PartialSynchrony, Running, Sampling, Search,
+    Beginning, Liveness, ModelCheck, PartialSynchrony, Running, SampleReport, Sampling, Search,
 };
 use stateright::Expectation::Always;
 use stateright::actor::Envelope;

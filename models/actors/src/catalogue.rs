@@ -10,8 +10,7 @@ use itertools::Itertools;
 use quorate::protocol::Protocol;
 use quorate_checker::check::AnyModel;
 use quorate_checker::entry::{MutantSummary, UsageError};
-use quorate_checker::report::SampleReport;
-use quorate_checker::{Beginning, Sampling};
+use quorate_checker::{Beginning, SampleReport, Sampling};
 use serde_json::{Value, json};
 
 use crate::mutants::{self, Code, Mutant, delays};

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use quorate::protocol::Protocol;
 use quorate_checker::entry::UsageError;
-use quorate_checker::report::SampleReport;
-use quorate_checker::{CheckableActor, Liveness, Sampling};
+use quorate_checker::{CheckableActor, Liveness, SampleReport, Sampling};
 
 use crate::Check;
 use crate::adapter::Node;

@@ -120,6 +120,7 @@ pub use properties::{
     Answer, Checkable, Claimed, ClassOf, Condition, End, Exploration, Fairness, Memory, OnCase,
     OnState, OnStep, Panic, Progress, Property, Run, Strength, Verdict,
 };
+pub use reports::samples::{Distribution, Observation, SampleReport};
 pub use reports::{presentation, report, shown, svg, tours, words};
 pub use search::actors::{
     Beginning, CheckableActor, IdPermutation, Invariant, Liveness, LivenessOf, PartialSynchrony,

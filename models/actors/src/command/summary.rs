@@ -6,11 +6,11 @@ use std::time::Duration;
 use console::style;
 use itertools::Itertools;
 use quorate_actors::catalogue::{INSTANCE, Model};
-use quorate_checker::Sampling;
 use quorate_checker::cli::sample::{print_sample, rounded};
 use quorate_checker::cli::{Format, count, interrupt, paragraph};
-use quorate_checker::report::{Outcome, SampleReport};
+use quorate_checker::report::Outcome;
 use quorate_checker::request::Report;
+use quorate_checker::{SampleReport, Sampling};
 
 use super::check::{self, Search, item, kind};
 

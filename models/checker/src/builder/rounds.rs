@@ -5,12 +5,10 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use super::ModelCheck;
-use super::runner::Check;
+use super::runner::{Check, NEEDS_HINTS};
 use crate::properties::Checkable;
 use crate::search::actors::{CheckableActor, PartialSynchrony, RoundHints, reader};
 use crate::search::erased::ErasedState;
-
-pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
 
 impl<A, C, H> ModelCheck<PartialSynchrony<A, C, H>>
 where

@@ -18,7 +18,8 @@ use crate::reports::actors::{self, ActorView, Actors};
 use crate::reports::ending::Stop;
 use crate::reports::exhibit::{Exhibit, Found, Watched};
 use crate::reports::listed::{MutantSummary, UsageError};
-use crate::reports::report::{Engine, RunReport, SampleReport};
+use crate::reports::report::{Engine, RunReport};
+use crate::reports::samples::SampleReport;
 use crate::reports::shown::AsTree;
 use crate::search::actors::{
     DELIVERIES_END, Declined, Early, Facts, Reduced, Restrictions, RoundHints, Sampling, Scopes,
@@ -33,6 +34,7 @@ const RETRIES: &str = "If retries fill the network, call `ModelCheck::partial_sy
 const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with `==`. \
                             `quorate_checker::actors` needs far less memory. So does --trust-hash, \
                             but it may merge different states.";
+pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 
 /// A [`ModelCheck`](super::ModelCheck) as the command line uses it.
@@ -152,7 +154,7 @@ impl<M: Checkable> Check<M> {
             );
         }
         if flags.rounds == Some(true) && self.round_hints.is_none() {
-            return Err(super::rounds::NEEDS_HINTS.to_owned());
+            return Err(NEEDS_HINTS.to_owned());
         }
         let mut check = self.clone();
         check.choices.flags = flags.or(self.choices.flags);

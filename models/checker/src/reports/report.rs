@@ -12,7 +12,6 @@ use super::ending::{Stop, Subsumption};
 use super::facts;
 use super::listed::Named;
 pub use super::run::{LINK_IS_FULL, RunReport, StepReport};
-pub use super::samples::{Distribution, Observation, SampleReport};
 pub use super::times::WorstCase;
 use crate::properties::{Answer, Claimed, Exploration, Panic, Parts, Run, Strength, Verdict};
 

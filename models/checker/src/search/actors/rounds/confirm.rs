@@ -11,7 +11,8 @@ use itertools::Itertools;
 
 use super::keys::{Keys, map_tuple};
 use super::start::StartSearch;
-use super::steps::{RoundSteps, Worker};
+use super::steps::RoundSteps;
+use super::worker::Worker;
 use crate::search::actors::Declined;
 use crate::search::actors::asynchronous::moves::{Space, Step};
 use crate::search::actors::asynchronous::prefix::Prefix;

@@ -18,6 +18,7 @@ mod pool;
 mod recording;
 mod start;
 mod steps;
+mod worker;
 
 use super::Declined;
 use super::ids::Cache;
@@ -31,7 +32,7 @@ use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 use keys::Keys;
 use pass::{Pass, Results};
-use steps::Worker;
+use worker::Worker;
 
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use foldhash::HashMap;
 use itertools::Itertools;
 
-use super::steps::Worker;
+use super::worker::Worker;
 use crate::search::actors::Declined;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Input, Part, locals};

@@ -12,7 +12,7 @@ use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
 use smallvec::SmallVec;
 
-use super::steps::Worker;
+use super::worker::Worker;
 use crate::search::actors::Declined;
 use crate::search::actors::asynchronous::moves::Step;
 use crate::search::actors::ids::group::Permutation;

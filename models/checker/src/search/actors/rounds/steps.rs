@@ -7,48 +7,13 @@ use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 use smallvec::{SmallVec, smallvec};
 
-use super::keys::Keys;
 use super::recording::{Effect, Recorder};
+use super::worker::Worker;
 use crate::search::actors::asynchronous::moves::{Space, Step, StepId};
 use crate::search::actors::ids::table::Id;
-use crate::search::actors::ids::{Cache, Input, Outcome, Part};
+use crate::search::actors::ids::{Cache, Input, Part};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
-
-/// One thread's access to the model.
-pub struct Worker {
-    pub cache: Cache,
-    pub keys: Keys,
-    pub restarts: bool,
-}
-
-impl Worker {
-    /// The inputs of a local state that need no message.
-    pub fn own_inputs(&mut self, local: Id) -> Vec<Input> {
-        let mut inputs = self.cache.model.inputs(local);
-        inputs.extend(self.restarts.then_some(Input::Restart));
-        inputs
-    }
-
-    /// Returns a step's outcome and round, if the model's restrictions allow the step.
-    pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
-        let event = (self.cache.model.actor(from), input);
-        if self.cache.is_postponed(input) {
-            self.cache.note(Mark::Postponed, event);
-            return None;
-        }
-        let outcome = self.cache.step(from, input);
-        if outcome.as_ref().is_some_and(|it| !it.is_within_bound) {
-            self.cache.note(Mark::Disabled, event);
-            return None;
-        }
-        if let Input::Timeout(_) = input {
-            self.cache.note(Mark::Taken, event);
-        }
-        let round = self.keys.round(&mut self.cache, outcome.as_ref()?.local);
-        outcome.zip(Some(round))
-    }
-}
 
 /// The steps of one round. An actor that has not entered the round is represented by a set of local
 /// states, and can take the steps of any member. A pooled message can always be delivered.
