@@ -67,7 +67,9 @@ async fn opens_with_verdicts(page: &Page) -> Result {
     explore(page, model, None).await?;
     page.wait_for_path(2).await?;
     page.browser.see("Safety holds").await?;
-    let worst = open_run(page, "Liveness holds (worst run)").await?.concat();
+    let worst = open_run(page, "Liveness holds within 4,000 ms (worst run)")
+        .await?
+        .concat();
     assert!(
         worst.contains("at 4,000 ms, coordinator's timer"),
         "{worst}"

@@ -72,13 +72,19 @@
     singleSteps.set(run, step);
     return plainFetch(`/.step${run}/${step}`);
   };
-  addEventListener("hashchange", () => {
+  // The cache must lose the incomplete lists, and all steps after them, before the page reads it.
+  const showAddress = window.onhashchange;
+  window.onhashchange = (event) => {
+    const cache = Reflect.get(window, "Step")._NEXT_STEPS;
     for (const [run, step] of singleSteps) {
       if (stepAfter(run) === step) continue;
-      singleSteps.delete(run);
-      Reflect.get(window, "Step")._NEXT_STEPS[run] = undefined;
+      for (const later of Object.keys(cache).filter((it) => `${it}/`.startsWith(`${run}/`))) {
+        singleSteps.delete(later);
+        cache[later] = undefined;
+      }
     }
-  });
+    showAddress?.call(window, event);
+  };
 
   // A long list of properties must not push the actions off the screen.
   document.querySelector("h3 + ul")?.setAttribute("style", "max-height: 32vh; overflow-y: auto");
