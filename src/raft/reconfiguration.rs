@@ -60,12 +60,14 @@ impl<M: StateMachine, R: Rules> LeaderStep<'_, M, R> {
             return self.reject(Request::Propose(request), Refusal::TooMuch { max: 1 });
         }
         let (rules, members) = (&self.protocol.rules, self.members());
-        let unknown = proposed.servers().without(self.protocol.ids);
-        if !unknown.is_empty() || proposed.next.is_empty() {
-            return self.reject(Request::Propose(request), Refusal::TooMuch { max: 0 });
-        }
-        if !rules.may_change(&members, proposed) {
-            return self.reject(Request::Propose(request), Refusal::Full);
+        let has_known_ids = proposed.servers().without(self.protocol.ids).is_empty();
+        if !has_known_ids || !rules.may_change(&members, proposed) {
+            // `Full` tells the client to retry, which cannot help an invalid membership.
+            let refusal = match has_known_ids && !proposed.next.is_empty() {
+                true => Refusal::Full,
+                false => Refusal::TooMuch { max: 0 },
+            };
+            return self.reject(Request::Propose(request), refusal);
         }
         match proposed.stage {
             _ if proposed == members.latest => {}
