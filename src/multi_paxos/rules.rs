@@ -72,6 +72,12 @@ pub trait Rules: Send + Sync {
         last == ballot
     }
 
+    /// The last slot whose vote a server discards when it compacts its log. The snapshot replaces
+    /// the votes up to `covered`. Later votes must stay, because their values may have been chosen.
+    fn discards_through(&self, covered: Slot, _last: Slot) -> Slot {
+        covered
+    }
+
     /// Whether a server forces its own snapshot to disk. An acceptor that lost a snapshot in a crash
     /// could take another of the same slots, and a candidate could mix the chunks of both.
     ///

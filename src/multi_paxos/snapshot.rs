@@ -45,6 +45,7 @@ impl<M: StateMachine, R: Rules> ServerStep<'_, M, R> {
             }
             _ => last.index,
         };
+        let begin = self.protocol.rules.discards_through(begin, log.last());
         self.state.log.compact(last.index, begin);
         self.state.snapshot = Some(Arc::clone(&snapshot));
         match (self.protocol.rules).forces_snapshot(self.state.leader(self.me).is_some()) {

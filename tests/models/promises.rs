@@ -148,6 +148,8 @@ fn each_promise_of_multi_paxos_is_broken_by_some_bug() {
         ("a message has", "shared-ballots"),
         ("a promise reports", "merges-at-wrong-offset"),
         ("a server names", "names-one-vote-more"),
+        ("a server offers a span", "downloads-own-votes"),
+        ("a leader forces no record", "snapshot-delays-heartbeats"),
         ("a candidate leads", "first-chunk-suffices"),
         ("a new leader proposes", "ignores-own-ballots"),
         ("a leader sends", "sends-no-ops"),

@@ -707,6 +707,18 @@ pub(super) const MUTANTS: &[Mutant] = &[
     ),
     mutant(
         (
+            "compacts-the-whole-log",
+            "a server also discards the votes that its snapshot does not cover",
+        ),
+        (KEEPS_VOTES, "snapshot-keeps-votes"),
+        rule!(
+            fn discards_through(&self, _: Slot, last: Slot) -> Slot {
+                last
+            }
+        ),
+    ),
+    mutant(
+        (
             "names-one-vote-more",
             "a candidate claims a vote that it lacks",
         ),

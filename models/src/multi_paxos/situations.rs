@@ -17,6 +17,7 @@ use crate::{logs, steps};
 properties! {
     DESCENDS = "ballots do not ascend along a log";
     INSTALLS_BELOW_VOTES = "a server installs a snapshot, and has votes behind it";
+    COMPACTS_BELOW_VOTES = "a server takes a snapshot, and has votes behind it";
     MERGES_BEHIND_SNAPSHOT = "a candidate installs a snapshot, and leads with the votes behind it";
     OVERTAKES_OWN = "a server installs a snapshot while it writes an older one of its own";
     CHANGES_SNAPSHOT = "the chunks of a later snapshot interrupt those of an earlier one";
@@ -52,6 +53,7 @@ const PROMISED: &[(&str, &[&str])] = &[
     ),
     ("snapshot-and-votes", &[MERGES_BEHIND_SNAPSHOT]),
     ("snapshot-votes-restart", &[RESTORES_SNAPSHOT]),
+    ("snapshot-keeps-votes", &[COMPACTS_BELOW_VOTES]),
     ("second-snapshot", &[OVERTAKES_OWN, CHANGES_SNAPSHOT]),
     ("snapshot-buffered", &[LOSES_SNAPSHOT]),
     ("two-snapshots", &[CHANGES_SNAPSHOT]),
@@ -128,6 +130,12 @@ fn condition(name: &str) -> Condition<Model> {
         INSTALLS_BELOW_VOTES => of_step(|old, new| {
             (old.state().zip(new.state())).is_some_and(|(old, new)| {
                 (old.commit + 1..old.log.last()).contains(&new.log.before())
+            })
+        }),
+        COMPACTS_BELOW_VOTES => of_step(|old, new| {
+            (old.state().zip(new.state())).is_some_and(|(old, new)| {
+                let covered = new.log.before();
+                old.log.before() < covered && covered <= old.commit && covered < old.log.last()
             })
         }),
         MERGES_BEHIND_SNAPSHOT => of_step(|old, new| {
