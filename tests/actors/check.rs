@@ -162,7 +162,7 @@ fn each_property_that_holds_is_violated_by_a_mutant_at_a_size_of_the_summary() {
         let mut broken = BTreeSet::new();
         for mutant in model.mutants() {
             let (status, report) = report(&format!(
-                "{} --mutant {}",
+                "{} --early-safety --mutant {}",
                 model.names().command,
                 mutant.mutant
             ));
@@ -189,6 +189,16 @@ fn a_bug_that_needs_a_permanent_crash_has_one_in_its_run() {
     ] {
         let text = report(arguments).1.to_string();
         assert!(text.contains("stays down"), "{text}");
+    }
+}
+
+#[test]
+fn both_liveness_properties_can_fail_with_five_servers() {
+    let size = "raft --servers 5 --terms 1 --commands 0 --mutant needs-all-servers";
+    for property in ["commit", "apply"] {
+        let (status, text) = run(&format!("check {size} --property {property}"));
+        let verdict = format!("✗ liveness  all running servers {property}");
+        assert!(status == 1 && text.contains(&verdict), "{text}");
     }
 }
 
@@ -332,8 +342,23 @@ fn a_flag_overrides_the_size_of_a_mutant_and_figure_8_needs_four_terms() {
 }
 
 #[test]
-fn rounds_find_a_bug_that_needs_a_message_of_another_round_and_refuse_one_of_liveness() {
-    assert_eq!(run("check raft --rounds --mutant counts-old-votes").0, 1);
+#[ignore = "slow: .ci/nightly runs it"]
+fn a_smaller_size_misses_the_bug_of_a_larger_one() {
+    for smaller in [
+        "paxos --mutant adopts-the-lowest-vote --proposers 2",
+        "raft --mutant elects-the-longest-log --terms 2",
+        "raft --mutant counts-a-vote-twice --servers 3",
+        "raft --mutant commits-two-copies --servers 3",
+        "raft --mutant commits-two-copies --terms 1",
+        "multi-paxos --mutant keeps-the-old-ballot --ballots 4",
+    ] {
+        let (status, text) = run(&format!("check {smaller} --early-safety"));
+        assert_eq!(status, 0, "{text}");
+    }
+}
+
+#[test]
+fn rounds_refuse_a_liveness_bug() {
     let (status, text) = run("check raft --rounds --mutant needs-all-servers");
     assert!(status == 2 && text.contains("omit --rounds"), "{text}");
 }

@@ -83,6 +83,21 @@ fn an_example_is_shown_while_the_search_goes_on() {
 }
 
 #[test]
+fn the_progress_names_the_round_or_the_phase() {
+    for (flag, phase) in [("--rounds", "round "), ("--servers 3", "after stabilisation")] {
+        let mut server = start(&format!("explore raft --terms 9 {flag} --address 127.0.0.1:0"));
+        let host = server.announced_host();
+        loop {
+            let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();
+            assert_eq!(status["is_running"], true);
+            if status["recent_path"].to_string().contains(phase) {
+                break;
+            }
+        }
+    }
+}
+
+#[test]
 fn a_single_step_is_served_without_its_alternatives() {
     let mut server = start("explore paxos --acceptors 1 --address 127.0.0.1:0");
     let host = server.announced_host();
@@ -121,6 +136,7 @@ fn a_browser_follows_the_counterexample_of_figure_8() {
         .unwrap()
         .matches('/')
         .count();
+    assert_eq!(steps, 18);
     let mut browser = std::process::Command::new("chromium");
     browser.args([
         "--headless",

@@ -219,6 +219,18 @@ fn a_message_of_a_later_round_reaches_an_earlier_round() {
 }
 
 #[test]
+fn quorates_explorer_replays_a_counterexample_of_rounds() {
+    let mutant = quorate_actors::mutants::raft().remove(0);
+    let mut size = raft::Size::default();
+    (size.rounds, size.terms, size.commands) = (true, 1, 0);
+    let check = raft::check(size, mutant.code);
+    let report = report_of(&check, Search::Automatic);
+    assert!(!report.rounds.as_ref().unwrap().contains("not used"));
+    let address = property(&report, mutant.breaks).address.as_ref().unwrap();
+    assert!(check.exhibit(None).confirms(mutant.breaks, address));
+}
+
+#[test]
 fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
     let pair = || lossy([announcing(2), announcing(3)]);
     for (model, why) in [

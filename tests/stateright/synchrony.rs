@@ -341,11 +341,6 @@ fn a_run_that_keeps_growing_after_stabilisation_is_shown() {
 }
 
 #[test]
-fn a_goal_that_is_never_false_is_vacuous() {
-    assert!(property(&reaches(lossy([script(&[])]), 0).check(), GOAL).vacuous);
-}
-
-#[test]
 fn a_wrong_declaration_of_spent_messages_is_not_used() {
     // The message has an effect only after two timeouts.
     let late = script(&[

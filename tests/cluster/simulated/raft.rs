@@ -48,7 +48,7 @@ const WITH_LATENCY: [(Bug, Violation, &str); 3] = [
 type Change = fn(&mut Site, &mut MemberSettings);
 
 /// Nodes that behave as if they had other settings than those from which the bounds follow.
-const MISCONFIGURED: [(&str, Change, Violation, &str); 7] = [
+const MISCONFIGURED: [(&str, Change, Violation, &str); 8] = [
     (
         "KeepsAllHandshakes",
         |site, _| site.settings.transport.greetings_max = 1 << 20,
@@ -83,6 +83,12 @@ const MISCONFIGURED: [(&str, Change, Violation, &str); 7] = [
         |_, settings| settings.service.election *= 8,
         Late,
         "the median of the failovers",
+    ),
+    (
+        "SlowerElections",
+        |_, settings| settings.service.election *= 16,
+        Late,
+        "a write after the",
     ),
     (
         "UnflushedRecords",
