@@ -14,7 +14,7 @@ use crate::reports::report::is_liveness;
 pub struct FlagList(pub Vec<(String, Option<String>)>);
 
 impl FlagList {
-    /// The parameters that a command line gives.
+    /// Collects the model's flags that the user gave on the command line.
     pub fn given(entry: &dyn Entry, flags: &ArgMatches) -> Self {
         let mut list = Vec::new();
         for flag in entry.flags(Command::new(entry.name())).get_arguments() {
@@ -71,8 +71,9 @@ impl FlagList {
     }
 }
 
-/// The error for flags that a model refuses in an instance with these parameters. If the reason
-/// names flags that were not given, the error first states their values and their source.
+/// Builds the error for flags that the model rejects with the reason `why`. The reason may mention
+/// flags that came from the instance rather than from the user. The error then begins with the
+/// instance's name and the values of those flags.
 pub(super) fn conflict(
     entry: &dyn Entry,
     (instance, parameters): (&str, Value),
@@ -101,11 +102,13 @@ pub(super) fn conflict(
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,
-    /// Why the model's preferred method does not apply, if another method is used instead.
+    /// If the check falls back to another method of checking liveness, this says why the model's
+    /// preferred method does not apply.
     pub fallback: Option<String>,
 }
 
-/// The flags to add so that an instance has a liveness property. They never replace a given flag.
+/// Chooses the flags to add so that an instance has a liveness property. The added flags never
+/// override the user's flags.
 ///
 /// # Errors
 ///
@@ -124,7 +127,7 @@ pub fn for_liveness(
     let choices = entry.liveness_assumptions(instance, flags);
     let choices = choices.iter().map(|it| FlagList::of_text(it)).collect_vec();
     let mut last: Result<bool, UsageError> = Ok(false);
-    // The first flag of a choice names its method.
+    // Each choice is a list of flags. Its first flag identifies the method of checking liveness.
     let method = |choice: &FlagList| choice.0.first().map(|(name, _)| name.clone());
     let mut fallback = None;
     for choice in [&FlagList::default()].into_iter().chain(&choices) {

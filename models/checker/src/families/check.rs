@@ -39,7 +39,8 @@ pub trait AnyModel {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether one run shows all the signs. `None` if the search reaches the state limit first.
+    /// Whether a single run uses all the features and faults that `_signs` describes. Returns
+    /// `None` if the search reaches the state limit before it can decide.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
@@ -56,7 +57,8 @@ pub trait AnyModel {
     fn exhibit(&self, mutant: Option<&MutantSummary>) -> Exhibit;
 }
 
-/// A kind of model with one method for all checks. Every `Runner` is an [`AnyModel`].
+/// A model that performs every kind of check through one method, `run`. Every `Runner` implements
+/// [`AnyModel`].
 #[doc(hidden)]
 pub trait Runner {
     /// Builds the model, and passes it to [`run`].
@@ -136,7 +138,7 @@ where
     Box::new(Buildable(build, shows))
 }
 
-/// A function that builds a model, and the model's view.
+/// A function that builds a model, paired with the Explorer's view of that model.
 struct Buildable<F, S>(F, S);
 
 impl<M, F, S> Runner for Buildable<F, S>

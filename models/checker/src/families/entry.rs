@@ -16,11 +16,11 @@ use crate::reports::report::{AddedTable, CheckReport, Engine, MutantReport};
 use crate::reports::tours::Tour;
 use crate::search::{Options, Settings};
 
-/// A mutant in Stateright's `ActorModel`.
+/// Describes whether and how a mutant can be checked with Stateright's `ActorModel`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum ActorMutant {
-    /// The mutant violates its property in its instance, with these flags added.
+    /// The mutant violates its property once the flags in the string are added to its instance.
     Exposed(MutantSummary, String),
     /// The named mutant needs a feature that `ActorModel` lacks, such as "a buffered disk".
     Needs(&'static str, &'static str),
@@ -49,7 +49,8 @@ pub trait Entry: Sync {
         Presentation::default()
     }
 
-    /// The named instances: the written ones, and then the generated ones.
+    /// Lists the named instances. Those defined in the model's source come first, followed by those
+    /// generated from its features.
     fn instances(&self) -> Vec<InstanceSummary>;
 
     /// See [`Family::fixed_instance`](crate::entry::Family::fixed_instance).
@@ -252,7 +253,7 @@ pub enum Subject<'a> {
     Mutant {
         /// The mutant's name.
         name: &'a str,
-        /// The instance's name. `None` selects the instance that must expose the mutant.
+        /// The instance's name. `None` selects the instance that the mutant declares.
         instance: Option<&'a str>,
     },
 }

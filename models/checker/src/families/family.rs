@@ -37,15 +37,15 @@ pub trait Family: Sync {
     /// the first instance if none has that name.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
-    /// The tier and search of each instance. See
-    /// [`read_placements`](crate::instances::read_placements).
+    /// Says which search algorithm each instance uses, and whether `--deep` checks the instance.
+    /// See [`read_placements`](crate::instances::read_placements).
     #[doc(hidden)]
     fn placements() -> Vec<Placement> {
         Vec::new()
     }
 
-    /// An instance that has a model of its own, which no parameter changes. `explore --stateright`
-    /// opens it by default.
+    /// An optional extra instance that is built from a separate model, and so ignores the family's
+    /// parameters. `explore --stateright` opens this instance by default.
     #[doc(hidden)]
     fn fixed_instance() -> Option<FixedInstance> {
         None
@@ -63,9 +63,11 @@ pub trait Family: Sync {
     /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
-    /// Returns the alternative sets of flags that `check --liveness` may add. The parameters may
-    /// still be invalid. Every flag needs a value. If the model has no liveness property yet, the
-    /// check adds the first set that enables such a property. The user's flags take precedence.
+    /// Returns alternative sets of flags for `check --liveness`. If the model has no liveness
+    /// property with `_parameters`, the check adds the first set that enables one. The user's flags
+    /// take precedence.
+    ///
+    /// Every flag needs a value. `_parameters` has not been validated yet.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
         Vec::new()
     }
@@ -75,7 +77,7 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// The model of a mutant, one of [`Family::mutants`], with these parameters.
+    /// Builds the model of `mutant`, which must be listed in [`Family::mutants`].
     ///
     /// # Errors
     ///
@@ -88,12 +90,13 @@ pub trait Family: Sync {
         unreachable!("{} lists no mutant {mutant}", Self::NAME)
     }
 
-    /// How Stateright's `ActorModel` exposes each mutant, for `mutants --framework actor-model`.
+    /// Says how to check each mutant with Stateright's `ActorModel`. The command
+    /// `mutants --framework actor-model` uses this list.
     fn actor_mutants() -> Vec<ActorMutant> {
         Vec::new()
     }
 
-    /// Guided tours through runs of the model, as [`read_tours`] reads them.
+    /// Guided tours through runs of the model, in the format of [`read_tours`].
     const TOURS: &'static str = "";
 
     /// The flags of a swarm: random walks, each with a random subset of the model's features. The
@@ -114,8 +117,9 @@ pub trait Family: Sync {
 
     /// The model's features and faults, from which instances are generated. Empty for none.
     ///
-    /// Quorate's models keep this text in `features.txt`. `docs/evidence/combinations.md` describes
-    /// the generated instances.
+    /// The generated instances cover a matrix. Each *cell* of the matrix combines one or two
+    /// features with at most one fault. `docs/evidence/combinations.md` has the details. Quorate's
+    /// models keep this text in `features.txt`.
     ///
     /// ```text
     /// base: --servers 2
@@ -154,8 +158,8 @@ pub trait Family: Sync {
     ///   search.
     /// * `states per instance: COUNT`: The state limit of a generated default instance. An instance
     ///   for a required cell may have three times as many.
-    /// * `states per column: COUNT`: The budget for optional cells, for each fault and each of
-    ///   safety and liveness.
+    /// * `states per column: COUNT`: The state budget for optional cells. Each fault has one such
+    ///   budget for safety and one for liveness.
     /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
@@ -173,7 +177,8 @@ pub trait Family: Sync {
     /// list of properties.
     const TABULATES_REFUTED: bool = false;
 
-    /// Titles, bounds and headline properties. By default, people see names and parameters.
+    /// The titles, bounds and headline properties to display. By default, reports show the raw
+    /// names and parameters.
     fn presentation() -> Presentation {
         Presentation::default()
     }
@@ -186,7 +191,7 @@ struct Chosen<P> {
     generated: Option<Generated>,
 }
 
-/// The written or generated instance with this name.
+/// Looks up the instance called `name`, applies `flags`, and validates the resulting parameters.
 fn choose<F: Family>(
     family: &F,
     name: &str,
@@ -197,7 +202,8 @@ fn choose<F: Family>(
     Ok(chosen)
 }
 
-/// Like [`choose`], for a user's flags. An error says which conflicting flags the instance set.
+/// Like [`choose`], but for flags that the user gave. If they conflict with the instance's own
+/// flags, the error lists the instance's values.
 fn choose_for_user<F: Family>(
     family: &F,
     name: &str,
@@ -235,7 +241,9 @@ impl<P: Serialize> Chosen<P> {
     }
 }
 
-/// Selects the search. A named instance keeps the search that produced its recorded state count.
+/// Selects the search algorithm. Unless the user requests a specific algorithm, an unmodified
+/// instance uses its declared one (by default the full search), so that the state count matches the
+/// recorded count.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);
@@ -249,8 +257,11 @@ fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Sear
     }
 }
 
-/// Enables symmetry for a modified instance that allows subsumption, unless a flag sets symmetry.
-/// Such a check has no liveness property, so symmetry causes no property to be skipped.
+/// Turns on symmetry reduction if the user has changed the instance's parameters and the model
+/// allows subsumption. An explicit symmetry flag takes precedence.
+///
+/// Symmetry reduction skips liveness properties. That loses nothing here, because a check that
+/// allows subsumption has none.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut Chosen<F::Parameters>,
@@ -504,7 +515,8 @@ impl<F: Family> Entry for F {
     }
 }
 
-/// The fixed instance of an entry, if it has this name. It accepts no parameters.
+/// Returns the `FixedInstance` of `entry` if it is called `name`. Fails if the user also gave
+/// parameter flags, because a fixed instance accepts none.
 fn fixed_named(
     entry: &dyn Entry,
     name: &str,

@@ -1,4 +1,4 @@
-//! An instance that has a model of its own, which no parameter of its family changes.
+//! An instance that is built from a separate model, and so ignores its family's parameters.
 
 use std::fmt::{self, Debug};
 
@@ -9,13 +9,15 @@ use crate::reports::opened::{About, Opened};
 use crate::reports::report::Engine;
 use crate::search::Settings;
 
+/// An instance whose parameters cannot be changed.
+///
 /// This type is public for `quorate-models`, and may change in any release.
 pub struct FixedInstance {
     /// The instance's name and summary, and the parameters that reports show.
     pub listed: InstanceSummary,
     /// Builds the instance's model.
     pub model: Box<dyn Fn() -> Box<dyn AnyModel>>,
-    /// The command that checks other sizes of this model, and its mutants.
+    /// The command to suggest when the user asks for other parameters or for a mutant.
     pub command: String,
 }
 

@@ -53,12 +53,12 @@ impl<P: Serialize> Instance<P> {
     }
 }
 
-/// A model's released parameters `P`, extended by the parameters `X`.
+/// Adds new parameters `X` to a parameter struct `P` that is already part of the public API.
 ///
-/// A released struct with only public fields cannot gain a field. Declare new parameters in a
-/// `#[non_exhaustive]` struct `X`, which can grow, and use `Extended<P, X>` as the family's
-/// [`Parameters`](crate::entry::Family::Parameters). The flags of both parts form one list, and
-/// their fields form one JSON object. `X::default()` should select the released behaviour.
+/// Adding a field to a struct with only public fields is a breaking change. Instead, declare new
+/// parameters in a `#[non_exhaustive]` struct `X`, and use `Extended<P, X>` as the family's
+/// [`Parameters`](crate::entry::Family::Parameters). The flags of both structs form one list, and
+/// their fields form one JSON object. `X::default()` should preserve the existing behaviour.
 ///
 /// The two structs must not share a flag or a field name. Their own names must differ too, because
 /// clap derives an argument group from each name.
@@ -80,7 +80,7 @@ impl<P, X> Extended<P, X> {
     }
 }
 
-/// Code that was written for the released parameters can reach their fields directly.
+/// Gives direct access to the fields of `P`, so that code written for `P` keeps working.
 impl<P, X> Deref for Extended<P, X> {
     type Target = P;
 
@@ -180,7 +180,7 @@ fn lines(text: &'static str) -> impl Iterator<Item = &'static str> {
     (text.lines()).filter(|line| !line.starts_with('#') && !line.trim().is_empty())
 }
 
-/// The name, the words in parentheses and the purpose in the first line of an instance.
+/// Splits a line of the form `NAME (WORDS): PURPOSE` into its three parts. `(WORDS)` is optional.
 fn heading(line: &'static str) -> (&'static str, &'static str, &'static str) {
     let (head, summary) = line.split_once(": ").expect("a name, a colon, the purpose");
     let marked = head.strip_suffix(')').and_then(|it| it.split_once(" ("));
@@ -188,24 +188,24 @@ fn heading(line: &'static str) -> (&'static str, &'static str, &'static str) {
     (name, words, summary)
 }
 
-/// The tier and the search of a written instance.
+/// Says when an instance is checked, and with which search algorithm.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Placement {
     pub instance: &'static str,
-    /// Whether `--deep` adds the instance.
+    /// Whether `--deep` checks this instance in addition to the default ones.
     pub is_deep: bool,
     /// `None` for the full search.
     pub search: Option<Search>,
 }
 
-/// Reads `deep`, `subsumption` and `merging` in the text of [`read_instances`], as in
-/// `large* (deep, merging): five servers`.
+/// Parses the markers `deep`, `subsumption` and `merging` in a list of instances (see
+/// [`read_instances`]). Markers follow the name, as in `large* (deep, merging): five servers`.
 ///
 /// # Panics
 ///
-/// If a word is unknown, because the text is a part of the program.
+/// If a marker is unknown. The text is compiled into the program, so this is a bug.
 #[doc(hidden)]
 pub fn read_placements(text: &'static str) -> Vec<Placement> {
     let placement = |(name, words, _): (&'static str, &str, _)| {

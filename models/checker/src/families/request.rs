@@ -37,7 +37,7 @@ const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: us
 pub struct Request<'a> {
     /// The names and parameters for the report.
     pub named: Named,
-    /// Only Quorate's engine takes random walks.
+    /// The checker to use. Only Quorate's engine supports random walks.
     pub engine: Engine,
     /// The limits, and the selected properties.
     pub settings: Settings<'a>,
@@ -74,28 +74,30 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The answer to a [`Request`]. The released reports and counters are all derived from it.
+/// The result of a [`Request`]. The reports and counters of the public API are derived from it.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
     /// The verdicts and counts.
     pub check: CheckReport,
-    /// `None` if the search was exhausted.
+    /// Why the search stopped early, or `None` if it visited every state.
     pub(crate) stop: Option<Stop>,
     subsumption: Option<Subsumption>,
-    /// The liveness properties that hold whichever tuple the system stabilises in.
+    /// The liveness properties that hold under partial synchrony, regardless of the state in which
+    /// the system stabilises.
     pub settled: Vec<Settled>,
-    /// The liveness properties that hold with the timers' durations.
+    /// The worst-case time to reach each liveness goal, computed from the timers' durations.
     pub worst_cases: Vec<WorstCase>,
     /// Notes on the effect of each restriction of an actor model, and on timers that never fired.
     pub restrictions: Vec<String>,
     /// An actor model's assumption about message delays.
     pub timing: Option<&'static str>,
-    /// How the search has used interchangeable actors, or why it has not.
+    /// A note on how the search used symmetry between actors, or why it used none.
     pub symmetry: Option<String>,
-    /// How far a search by rounds progressed, or why it was not used.
+    /// A note on how far the round-by-round search got, or why that search was not used.
     pub rounds: Option<String>,
-    /// A run and its growing parts, if the search stopped because its depth kept growing.
+    /// If the search stopped because the state space looks infinite, these lines show a run and the
+    /// parts of the state that keep growing.
     pub growth: Vec<String>,
     /// The number of steps in the counterexample to `Request::target`.
     steps: Option<usize>,
@@ -127,13 +129,15 @@ impl Report {
         }
     }
 
-    /// Records a search by subsumption.
+    /// Records that the search used subsumption. `tuples` is the number of distinct states when
+    /// messages are ignored.
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         self.subsumption = Some(Subsumption { tuples, is_merged });
         self.check.note_subsumption(tuples, is_merged);
     }
 
-    /// Records that a liveness property holds whichever tuple the system stabilises in.
+    /// Records that a liveness property holds under partial synchrony, regardless of the state in
+    /// which the system stabilises.
     pub fn note_settled(&mut self, settled: Settled) {
         let mut verdicts = self.check.properties.iter_mut();
         if let Some(verdict) = verdicts.find(|it| it.name == settled.property) {
@@ -146,7 +150,8 @@ impl Report {
         (self.stop, self.check.stopped) = (Some(stop), Some(stop.to_string()));
     }
 
-    /// Corrects the stop reason at the state limit, which a search reports as the memory limit.
+    /// Changes the stop reason to `Stop::States` if the state limit was exceeded. The search itself
+    /// reports `End::Memory` for both the state limit and the memory limit.
     pub(crate) fn note_states_max(&mut self, settings: &Settings<'_>) {
         let is_exceeded = self.states.unique > settings.states_max
             || (settings.exceeds_states_max).is_some_and(|flag| flag.load(Ordering::Relaxed));
@@ -160,8 +165,8 @@ impl Report {
         self.stop == Some(Stop::Growth)
     }
 
-    /// Whether a run violates a property unexpectedly, or makes the model panic. A missing witness
-    /// is unexpected too, but shows no bug.
+    /// Whether some run violates a property unexpectedly, or makes the model panic. A failed
+    /// reachability property does not count, because it has no run that demonstrates a bug.
     pub(crate) fn shows_bug(&self) -> bool {
         let is_bug = |it: &PropertyReport| {
             it.expected && it.holds == Some(false) && !["sometimes", "some step"].contains(&it.kind)
@@ -204,20 +209,22 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
-        // A verdict added after the search, such as a reduction's, has a `RunReport` but no `Run`.
+        // `self.steps` is unset for a verdict that was added after the search, such as the
+        // soundness check of a reduction. Fall back to the length of the formatted run.
         let described_steps = counterexample.as_ref().map(|run| run.steps.len());
         MutantReport {
             model: mutant.model,
             mutant: mutant.mutant,
             breaks: mutant.breaks,
             instance: mutant.instance,
-            // A violated reachability property has no counterexample.
+            // Test the verdict, because a violated reachability property has no counterexample.
             found: holds == Some(false),
             panic: self.check.panic,
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            // A bound, or a condition of a reduction, can leave the property undecided.
+            // Even a finished search can leave the property undecided, because it hit a bound or a
+            // reduction's condition failed. `reason` is then non-empty.
             complete: (holds.is_some() || reason.is_empty())
                 && matches!(
                     self.stop,
@@ -238,7 +245,7 @@ impl Deref for Report {
     }
 }
 
-/// Converts the report of a model or an entry that implements only the released methods.
+/// Wraps a plain `CheckReport`, for models that do not override the hidden `report` method.
 impl From<CheckReport> for Report {
     fn from(check: CheckReport) -> Self {
         Self {
@@ -317,7 +324,8 @@ pub fn run_model<M: Checkable>(
     })
 }
 
-/// Searches with any engine. Stateright's threads need `shared`, which is the model of `parts`.
+/// Searches with the given engine. `shared` must be the same model as in `parts`. It is passed
+/// separately because Stateright's threads need an `Arc`.
 pub(crate) fn search_with<M: Checkable>(
     engine: Engine,
     shared: &Arc<M>,
@@ -347,7 +355,7 @@ pub fn search_by_stateright<M: Checkable>(
     )
 }
 
-/// Quorate's engine for a model without a stepper of its own.
+/// Runs Quorate's search or random walks on a plain `Model`, which has no specialised `Stepper`.
 pub(crate) fn explore_or_walk<M>(parts: Parts<'_, M>, settings: &Settings<'_>) -> Searched<M>
 where
     M: Model + Sync,

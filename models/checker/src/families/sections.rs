@@ -6,11 +6,11 @@ use crate::reports::listed::InstanceSummary;
 
 /// A model's instances, grouped by importance. Each instance is in exactly one section.
 pub struct Sections {
-    /// The headline instances, in the order of the model's presentation.
+    /// The instances that the model highlights, in the order of its `Presentation`.
     pub headline: Vec<InstanceSummary>,
     /// The other instances that are written in the model's source.
     pub other: Vec<InstanceSummary>,
-    /// The combinations of features and faults.
+    /// The instances that are generated from combinations of features and faults.
     pub generated: Vec<InstanceSummary>,
 }
 

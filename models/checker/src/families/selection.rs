@@ -16,13 +16,13 @@ use crate::reports::opened::Opened;
 
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 
-/// A model with its instance or mutant, and the parameters that override the instance's.
+/// The user's choice of a model, an instance or mutant, and any parameter overrides.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Selection {
     pub model: String,
     pub instance: Option<String>,
     pub mutant: Option<String>,
-    /// Each flag, with its dashes, and its value. The value of a switch is empty.
+    /// Pairs such as `("--servers", "5")`. The value is empty for a flag that takes none.
     pub flags: Vec<(String, String)>,
 }
 
@@ -42,7 +42,7 @@ pub fn query_value(query: &str, key: &str) -> Option<String> {
 }
 
 impl Selection {
-    /// `None` if the query names no model.
+    /// Parses a URL's query. Returns `None` if the query names no model.
     pub fn of_query(query: &str) -> Option<Self> {
         Some(Self {
             model: query_value(query, "model")?,
@@ -70,7 +70,7 @@ impl Selection {
         selection
     }
 
-    /// The selection that a parsed command line makes.
+    /// Builds a selection from a parsed command line.
     pub fn of_matches(entry: &dyn Entry, subject: Subject<'_>, matches: &ArgMatches) -> Self {
         let (instance, mutant) = match subject {
             Subject::Instance(name) => (Some(name), None),

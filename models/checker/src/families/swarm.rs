@@ -27,7 +27,7 @@ fn flags(declaration: &str, seed: u64) -> String {
     for (kind, flags) in declaration.lines().filter_map(|line| line.split_once(": ")) {
         let chosen = match kind {
             "always" => Some(flags),
-            // A range of `usize` would draw different numbers on 32-bit machines.
+            // Draw a `u32`, because a `usize` would give different numbers on 32-bit machines.
             "sometimes" if random.bool() => {
                 let options = flags.split('|').collect_vec();
                 Some(options[random.u32(..options.len() as u32) as usize])
@@ -47,8 +47,9 @@ fn flags(declaration: &str, seed: u64) -> String {
         .join(" ")
 }
 
-/// Takes the walks, and returns a report with the number of walks taken. The report is that of the
-/// first walk that finds a violation, or else the sum of all walks' reports.
+/// Runs the swarm's random walks, and returns a report and the number of walks taken. If a walk
+/// finds a violation, the first such walk supplies the report. Otherwise the reports of all walks
+/// are summed.
 ///
 /// # Errors
 ///
@@ -115,7 +116,8 @@ pub fn run(
     Ok((report, count))
 }
 
-/// The reachability properties whose witnesses the swarm counts.
+/// Names the reachability properties on the `reaches:` lines of the swarm's declaration. The report
+/// says how many walks satisfy each of them.
 pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
     (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
 }
@@ -148,7 +150,7 @@ fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum
 }
 
-/// The state that the threads of a swarm share. Seeds are offsets from the first seed.
+/// The state shared by the threads of a swarm. `next` is an offset from `settings.first_seed`.
 struct Swarm<'a> {
     entry: &'a dyn Entry,
     settings: &'a Settings<'a>,
@@ -156,7 +158,7 @@ struct Swarm<'a> {
     next: AtomicU64,
     count: u64,
     is_over: AtomicBool,
-    /// Interned values outlive a walk, so the limit applies to the whole swarm.
+    /// One limit covers the whole swarm, because interned values stay in memory after a walk ends.
     memory: MemoryLimit,
     start: Instant,
 }
@@ -184,7 +186,8 @@ impl Swarm<'_> {
 
     fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {
         let mut taken = Vec::new();
-        // Every seed that a thread claims is walked, so the seeds taken have no gap.
+        // Test `is_over` before claiming a seed. Every claimed seed is then walked, so the walked
+        // seeds form a contiguous range.
         while !self.is_over.load(Ordering::Relaxed) {
             let offset = self.next.fetch_add(1, Ordering::Relaxed);
             if offset >= self.count {

@@ -7,7 +7,7 @@ use derive_where::derive_where;
 use serde::Serialize;
 use stateright::Model;
 
-/// The name of the property that a quotient preserves transitions.
+/// The name of the property which checks that a quotient preserves transitions.
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
 
@@ -42,7 +42,7 @@ pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Sen
 pub enum Condition<M: Model> {
     /// True in every reachable state.
     Always(OnState<M>),
-    /// True in some reachable state: the model is not vacuous.
+    /// True in some reachable state. Use it to check that the model is not vacuous.
     Sometimes(OnState<M>),
     /// True of every step.
     EveryStep(OnStep<M>),
@@ -53,7 +53,8 @@ pub enum Condition<M: Model> {
     /// On every fair run and for each case: whenever `trigger` is true, `goal` is true in that
     /// state or a later one (TLA+: `\A case : trigger ~> goal`).
     LeadsTo {
-        /// The number of cases. They are numbered from 0.
+        /// The number of independent cases to check, such as one per process. The predicates
+        /// receive an index in `0..cases`.
         cases: usize,
         /// The states from which the goal must be reached.
         trigger: OnCase<M>,
@@ -182,7 +183,8 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// The number of cases, which is 1 except for *leads to*.
+    /// How many indexes a *leads to* is quantified over, such as one per process. Returns 1 for any
+    /// other condition.
     pub(crate) fn cases(&self) -> usize {
         match *self {
             Condition::LeadsTo { cases, .. } => cases,
@@ -242,9 +244,9 @@ pub struct Property<M: Model> {
     pub condition: Condition<M>,
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// For a liveness property, the states in which a bound of the model disables a step that the
-    /// protocol would take. The property is undecided if it can be violated only through such
-    /// states.
+    /// For a liveness property, identifies the states in which a model bound (such as a maximum
+    /// term) disables a step of the protocol. If every counterexample depends on such states, the
+    /// property is undecided rather than violated.
     pub bound: Option<OnState<M>>,
 }
 
@@ -380,7 +382,8 @@ impl<M: Model> Claimed<M> {
         (&self.model, &self.properties, &self.fairness)
     }
 
-    /// Keeps the named properties and the check of the quotient. `None` keeps all.
+    /// Drops the properties that are not in `names`, except the quotient's soundness check
+    /// (`SAME_STEPS`). If `names` is `None`, all properties are kept.
     #[doc(hidden)]
     pub fn select(&mut self, names: Option<&[&str]>) {
         let Some(names) = names else {

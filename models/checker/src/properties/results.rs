@@ -68,9 +68,9 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the panic occurred. `None` if there was no state yet,
     /// or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action during which the panic occurred: in the step itself, or in a property of the step
-    /// or the next state. `None` if it occurred while examining the run's last state or listing its
-    /// actions.
+    /// The action that was being processed when the model panicked. This includes evaluating
+    /// properties on the step and on its next state. `None` if the panic occurred while examining
+    /// the run's last state or listing that state's actions.
     pub action: Option<M::Action>,
 }
 
@@ -114,7 +114,7 @@ where
 }
 
 impl<M: Model> Run<M> {
-    /// The run that has taken no step yet.
+    /// Creates a run with no steps.
     pub(crate) fn of(initial: M::State) -> Self {
         Self {
             initial,
@@ -159,8 +159,8 @@ pub struct Verdict<M: Model> {
     /// Whether the property holds.
     pub answer: Answer,
     /// Whether the property holds vacuously, which does not count as a pass. A liveness property is
-    /// vacuous if its trigger never occurs without its goal. *Always* is vacuous if the model has
-    /// no initial state, and *every step* if it has no step.
+    /// vacuous if its goal is already true whenever its trigger is. *Always* is vacuous if the
+    /// model has no initial state. *Every step* is vacuous if the model has no step.
     pub is_vacuous: bool,
     /// An example for a reachability property, or a counterexample for any other property. If a
     /// bound leaves a liveness property undecided, this is a finite run that reaches the bound.
@@ -189,7 +189,7 @@ impl<M: Model> Verdict<M> {
         self.answer == Answer::Holds
     }
 
-    /// The run that shows that the property does not hold.
+    /// Returns the violating run, if the property is violated and has one.
     pub fn counterexample(&self) -> Option<&Run<M>> {
         let fails = self.answer == Answer::Fails;
         self.witness.as_ref().filter(|_| fails)

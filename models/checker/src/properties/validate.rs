@@ -1,7 +1,8 @@
 //! Replays each witness before it is reported. This check shares no code with the search.
 //!
-//! It compares whole states, and derives fairness from the model's actions. As in TLA+, a step
-//! between two states belongs to every class that has an action from the first state to the second.
+//! The check compares whole states rather than fingerprints, and derives fairness from the model's
+//! actions. As in TLA+, a step from `s` to `t` counts for a fairness class if any action of that
+//! class leads from `s` to `t`.
 
 use std::collections::BTreeSet;
 
@@ -11,9 +12,10 @@ use super::{Condition, Fairness, Property, Run, Strength, class_of};
 
 type ClassName = (usize, u64);
 
-/// Checks that a run of the model is an example or a counterexample of the property. The witness of
-/// a step property may end with a stuttering step, whose action is listed by the model but has no
-/// next state.
+/// Checks that `run` is a run of the model, and an example or a counterexample of `property`.
+///
+/// For a step property, the last action may be one for which `next_state` returns `None`. Such an
+/// action counts as a stuttering step.
 ///
 /// # Errors
 ///
@@ -60,7 +62,8 @@ where
     }
 }
 
-/// Finds an action that has no next state and whose stuttering step is a witness of `property`.
+/// Finds a stuttering action that is a witness of the step property `property`. An action stutters
+/// if the model lists it in `state`, but `next_state` returns `None`.
 pub(crate) fn stuttering_witness<M: Model<Action: Clone>>(
     model: &M,
     property: &Property<M>,
@@ -197,7 +200,8 @@ pub(crate) enum Treated {
     PutOffForEver,
 }
 
-/// Classifies each assumption on a run that repeats `cycle`, which must end in its first state.
+/// Determines how a run that repeats `cycle` forever treats each fairness assumption. The first and
+/// last states of `cycle` must be equal.
 pub(crate) fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
 where
     M: Model,

@@ -23,7 +23,7 @@ pub struct AsStateright<M: Model> {
     /// The state properties.
     claims: Vec<Property<M>>,
     purpose: Purpose,
-    /// Once this is true, no state has an action, so that a search ends.
+    /// Set this flag to end a search. The model then reports no actions in any state.
     pub(super) is_stopped: Arc<AtomicBool>,
     /// How often the boundary has excluded a state.
     pub(super) excluded: AtomicUsize,
@@ -32,7 +32,8 @@ pub struct AsStateright<M: Model> {
 /// The part of Stateright that the model is given to.
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Purpose {
-    /// A checker, which stops once every property has a discovery. An extra property prevents that.
+    /// One of Stateright's checkers. These stop as soon as every property has a witness, so the
+    /// wrapper adds an always-true property to keep the search going.
     Search,
     /// The Explorer. Actions that do not change the state are omitted.
     Explore,

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::Path;
 use std::sync::LazyLock;
 
-/// One limit, and its origin.
+/// A memory limit, and a description of where it comes from, such as `ulimit -v`.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Ceiling {
     bytes: usize,
@@ -12,7 +12,8 @@ pub struct Ceiling {
 }
 
 impl Ceiling {
-    /// The bytes that a search may fill. The rest is for its last level, and for the report.
+    /// The bytes that a search may use before it must stop. The remaining third is reserved for
+    /// finishing the current breadth-first level and building the report.
     pub fn usable(self) -> usize {
         self.bytes / 3 * 2
     }
@@ -76,16 +77,17 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// Whether a search that has grown by `grown` bytes must stop. The allocator maps far more than
-    /// it uses, so the reserve of address space is proportional to the size of the search.
+    /// Whether the process is so close to a limit that the search must stop. `grown` is the number
+    /// of resident bytes that the search has added. The same amount of address space must remain
+    /// free, because the allocator maps far more memory than it uses.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())
             || (self.address_space).is_some_and(|it| mapped.saturating_add(grown) > it.bytes)
     }
 }
 
-/// The lowest limit of the process's control group and its ancestors, in cgroup version 1 or 2.
-/// A container may see its own group at the root, which is the last ancestor.
+/// Returns the lowest memory limit of the process's cgroup (version 1 or 2) and its ancestors. The
+/// root is included, because a container may see its own cgroup mounted there.
 fn of_control_groups(file: &dyn Fn(&Path) -> Option<String>) -> Option<usize> {
     let groups = file(Path::new("/proc/self/cgroup"))?;
     let limit = |line: &str| {

@@ -38,7 +38,8 @@ pub fn fair_states(
     };
     let mut judge = Judge::new(graph, strengths);
     let mut search = Search::new(graph);
-    // The remainders of components after removing the states that violate strong fairness.
+    // If a component violates strong fairness, the offending states are removed. The remaining
+    // states are queued here to be searched again.
     let mut parts: Vec<Vec<Number>> = Vec::new();
     let mut settle = |component: &Component<'_>, parts: &mut Vec<Vec<Number>>| {
         if must.is_some_and(|must| !component.members().any(|state| must.contains(state))) {
@@ -59,7 +60,8 @@ pub fn fair_states(
             Fair::No => {}
         }
     };
-    // A component with a state in `must` is reached from that state.
+    // If `must` is given, start only from its states. This still finds every component that
+    // intersects `must`.
     let roots = must
         .unwrap_or(inside)
         .iter()
@@ -97,7 +99,8 @@ pub fn component_of(graph: &Graph, inside: &BitSet, state: Number) -> BitSet {
     members
 }
 
-/// A maximal component among the states of a search.
+/// A strongly connected component that the search has just found. Its members are at the top of the
+/// search's stack.
 struct Component<'a> {
     search: &'a Search<'a>,
     inside: &'a BitSet,
@@ -125,8 +128,9 @@ const IS_NOT_ROOT: u32 = 1 << 31;
 /// Information Processing Letters 116, 2016), without recursion.
 struct Search<'a> {
     graph: &'a Graph,
-    /// For each state, 0 if it is unvisited, or the smallest index that it reaches if its component
-    /// is unfinished. Otherwise the entry is the component's number, which counts downwards.
+    /// One entry per state, which is 0 until the state is visited. While the state's component is
+    /// unfinished, the entry is the lowest index reachable from the state. Afterwards it is the
+    /// component's number. These numbers count down from `u32::MAX`.
     indices: Segmented<u32>,
     /// The depth-first path. Each entry holds a state with its `IS_NOT_ROOT` flag, and the index of
     /// the state's next step.
@@ -232,7 +236,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Records a step from the state at index `place` of the path to the visited state `target`.
+    /// Updates the low-link of the state at `self.way[place]`, given an edge from that state to the
+    /// visited state `target`.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;
@@ -251,17 +256,17 @@ enum Fair {
     Without(Vec<Number>),
 }
 
-/// Judges components, with counters for each class.
+/// Decides whether components are fair. The counters are indexed by fairness class.
 struct Judge<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],
     /// For each class, the number of members in which it is enabled.
     enabled: Vec<usize>,
-    /// For each class, the position of the last member in which it was seen.
+    /// For each class, the last member counted in `enabled`, so that no member counts twice.
     seen_in: Vec<usize>,
     /// For each class, whether it is taken inside the component.
     is_taken: Vec<bool>,
-    /// The classes whose counters are in use.
+    /// The classes seen in the current component. Only their counters need resetting.
     met: Vec<Class>,
 }
 
@@ -312,7 +317,8 @@ impl<'a> Judge<'a> {
         let strength = |class: &Class| self.strengths[*class as usize];
         let mut put_off_classes = self.met.iter().filter(|class| put_off(class));
         if put_off_classes.any(|c| self.enabled[*c as usize] == size) {
-            // The class is always enabled and never taken, so no subset is fair either.
+            // Some fairness class is enabled in every member but never taken. No subset of the
+            // component can be fair either.
             return Fair::No;
         }
         let is_forbidden = |step: Step| {

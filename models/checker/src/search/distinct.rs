@@ -1,7 +1,8 @@
 //! Gives different fingerprints to values that hash alike.
 //!
-//! A `Hash` may be coarser than `==`. Stateright's sets and maps hash no length, so `({1}, {})` and
-//! `({}, {1})` collide, and so do the same timers at different actors.
+//! Unequal values can feed the same bytes to a hasher. For example, Stateright's sets and maps do
+//! not hash their length, so `({1}, {})` and `({}, {1})` collide. Two states therefore collide if
+//! they differ only in which actor has set a timer.
 
 use std::collections::hash_map::Entry;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -27,7 +28,8 @@ pub struct Identity {
     pub rank: usize,
 }
 
-/// Locks `mutex` and ignores poisoning. The data must stay intact if the model's code panics.
+/// Locks `mutex` and ignores poisoning. Use this only for data that stays consistent when the
+/// model's code panics under the lock.
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -38,8 +40,9 @@ impl<T: Clone + PartialEq> Distinct<T> {
         Self { shards, bits }
     }
 
-    /// The first value with a given hash gets that hash as its fingerprint. Each later value gets
-    /// the next free fingerprint of a sequence. Equal values must have equal hashes.
+    /// Returns a fingerprint that is unique to `value`. The first value with a given hash gets
+    /// `hash` itself. On a collision, the key is rehashed until it is free. Equal values must have
+    /// equal hashes.
     pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
         let (mut key, mut rank) = (hash, 0);
         let is_new = loop {
@@ -48,7 +51,8 @@ impl<T: Clone + PartialEq> Distinct<T> {
                     free.insert(value.clone());
                     break true;
                 }
-                // A value with a NaN differs from itself, and would be new each time.
+                // A value that contains a NaN is unequal to itself. Treat it as known, because it
+                // would otherwise be inserted again on every visit.
                 Entry::Occupied(known) if known.get() == value || value.ne(value) => break false,
                 Entry::Occupied(_) => {
                     (key, rank) = (fingerprint(&(key, "next"), self.bits), rank + 1)

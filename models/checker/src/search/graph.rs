@@ -7,7 +7,7 @@ use super::segmented::Segmented;
 use super::visited::{Level, Number};
 use crate::properties::Strength;
 
-/// The number of a class of actions.
+/// The id of a fairness class.
 pub type Class = u32;
 /// The class of the actions that no fairness assumption covers.
 pub const UNFAIR: Class = (1 << 31) - 1;
@@ -29,10 +29,11 @@ pub struct Step {
     pub class: Class,
 }
 
-/// The steps of a part of a level, in the order of expansion, with provisional targets.
+/// The steps that one worker recorded during one breadth-first level, in the order of expansion.
+/// The ids of their target states are provisional until the level ends.
 #[derive(Debug, Default)]
 pub struct Expansion {
-    /// A state and how many steps lead from it.
+    /// Each expanded state, with its number of outgoing steps.
     states: Vec<(Number, u32)>,
     steps: Vec<Step>,
 }
@@ -74,7 +75,7 @@ impl Graph {
         self.steps.len()
     }
 
-    /// Adds the steps of an expansion. `level` supplies the final numbers of their targets.
+    /// Adds the steps that a worker recorded. `level` maps provisional state ids to final ones.
     pub fn extend(&mut self, expansion: Expansion, level: &Level) {
         let mut steps = expansion.steps.into_iter();
         for (state, count) in expansion.states {
@@ -159,11 +160,12 @@ impl Graph {
 #[derive(Debug, Default)]
 pub struct Classes(Mutex<HashMap<(usize, u64), Class>>);
 
-/// One worker's cache of class numbers. The worker looks up a class at each step.
+/// One worker's cache of fairness class ids. It avoids locking `Classes` at every step.
 pub type KnownClasses = foldhash::HashMap<(usize, u64), Class>;
 
 impl Classes {
-    /// The number of a class. `known` is the calling worker's cache.
+    /// Returns the id of a fairness class, and assigns one if the class is new. `known` is the
+    /// calling worker's cache.
     #[inline]
     pub fn number(&self, class: Option<(usize, u64)>, known: &mut KnownClasses) -> Class {
         let Some(class) = class else {
@@ -176,8 +178,8 @@ impl Classes {
         })
     }
 
-    /// The strength and rank of each class, indexed by class number. Ranks do not depend on the
-    /// order of discovery.
+    /// Returns the strength and rank of each fairness class, indexed by class id. The rank is the
+    /// class's position in sorted order. Unlike the id, it does not depend on thread timing.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -1,4 +1,5 @@
-//! Notices a search whose depth keeps growing while its frontier does not.
+//! Detects a state space that is probably infinite: the search keeps getting deeper, while its
+//! frontier stays steady or grows only slowly.
 //!
 //! A finite model can behave like that too, so the result is a diagnostic and not a verdict.
 
@@ -7,18 +8,20 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of the internal verdict that passes the growing run to the report. Reports do not list
-/// this verdict.
+/// The name of an internal verdict, which carries an example of unbounded growth from the search to
+/// the report. Reports do not list this verdict.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
 /// A search that has generated fewer states than this is not worth interrupting.
 const GENERATED_MIN: usize = 100_000;
 /// The frontier is first measured at this depth, and then whenever the depth has doubled.
 const FIRST_DEPTH: usize = 128;
-/// When the depth doubles, three independent counters grow the frontier by less than this factor.
+/// The frontier counts as growing slowly if doubling the depth multiplies it by at most this
+/// factor. A model with three independent unbounded counters stays within the factor.
 const FACTOR_MAX: usize = 8;
 
-/// The frontier of a search at its last measurement.
+/// Detects a probably infinite state space, by comparing frontier sizes each time the depth
+/// doubles.
 #[derive(Debug)]
 pub struct Growth {
     next_depth: usize,
@@ -49,7 +52,8 @@ impl Growth {
         }
     }
 
-    /// Whether the search should stop, and show a run to its deepest state.
+    /// Whether the state space looks infinite. If so, the caller should stop the search and report
+    /// a run to the deepest state.
     pub fn is_suspected(&mut self, progress: &Progress) -> bool {
         if progress.depth < self.next_depth {
             return false;
@@ -60,7 +64,8 @@ impl Growth {
             && before.is_some_and(|it| (it / 2..=it * FACTOR_MAX).contains(&progress.frontier))
     }
 
-    /// The verdict that a search adds after all others when it stops because of growth.
+    /// Wraps `run` in an internal verdict. A search appends this verdict to the others when it
+    /// stops because the state space looks infinite.
     pub fn verdict<M: Model>(run: Option<Run<M>>) -> Verdict<M> {
         let property = Property::holds(BOUNDED, Condition::always(|_, _| true));
         Verdict {

@@ -11,15 +11,17 @@ use super::fingerprint::{Fingerprint, fingerprint};
 use super::memory_limit::MemoryLimit;
 use super::{FingerprintBits, Settings};
 
-/// The number of states for [`Comparison::FirstStates`].
+/// How many states [`Comparison::FirstStates`] compares with `==`.
 const FIRST_STATES: usize = 1 << 14;
-/// [`Comparison::WhileMemoryLasts`] uses the memory limit divided by this.
+/// [`Comparison::WhileMemoryLasts`] may use `1 / MEMORY_DIVISOR` of the memory limit.
 const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
-/// Selects the states to compare with `==`. Except with `Never`, all states are compared if the
-/// model is an actor model or if two different states have had the same hash.
+/// How long the search compares states with `==` before it relies on hashes alone.
+///
+/// `FirstStates` and `WhileMemoryLasts` keep comparing to the end in two situations: the model is
+/// an actor model, or a hash collision has been found.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,
@@ -27,14 +29,15 @@ pub enum Comparison {
     WhileMemoryLasts,
 }
 
-/// The fingerprints of the states of one search.
+/// Assigns fingerprints to states, and uses `==` to separate states whose hashes collide.
 pub struct Identities<S> {
     states: Distinct<S>,
     bits: FingerprintBits,
     comparison: Comparison,
     count: AtomicUsize,
     memory: MemoryLimit,
-    /// Stays unset as long as the search compares states and has found no hash collision.
+    /// `true` if hashes alone identify states, and `false` if every state is compared with `==`.
+    /// Unset while the search is still testing the hash for collisions.
     trusts_hash: OnceLock<bool>,
     warning: Once,
 }
@@ -74,7 +77,8 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
         let identity = self.states.identify(state, hash);
         if identity.rank == SHARING_MAX {
             self.warning.call_once(|| {
-                // A test harness would hide the output of `eprintln!` until the test ends.
+                // Write to stderr directly, because a test harness captures `eprintln!` until the
+                // test ends.
                 let _ = writeln!(
                     stderr(),
                     "note: more than {SHARING_MAX} unequal states have the same hash. The search \
@@ -100,7 +104,8 @@ impl<S: Clone + Hash + PartialEq> Identities<S> {
             if is_over && self.trusts_hash.set(true).is_ok() {
                 self.states.clear();
                 if self.comparison == Comparison::WhileMemoryLasts {
-                    // A test harness would hide the output of `eprintln!` in a test that passes.
+                    // Write to stderr directly, because a test harness discards the output of
+                    // `eprintln!` if the test passes.
                     let _ = writeln!(
                         stderr(),
                         "note: the first {count} states have distinct hashes. Later states are \

@@ -19,24 +19,24 @@ use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 use crate::properties::Strength;
 
-/// How many states `Space::region` visits together.
+/// How many states `Space::region` prefetches and visits in one batch.
 const BATCH: usize = 32;
 
 /// The reachable states, numbered level by level, and their steps.
 pub struct Space<'a> {
     /// The steps between the states.
     pub graph: &'a Graph,
-    /// The number of the first state of each level.
+    /// The index of the first state of each breadth-first level.
     pub levels: &'a [usize],
     /// The parent of each state in the breadth-first tree.
     pub parents: &'a Segmented<Number>,
-    /// The strength of each class, and a rank that does not depend on threads.
+    /// For each fairness class, its strength and a sort key that is independent of thread timing.
     pub classes: &'a [(Strength, usize)],
     /// Whether some step leaves the model's boundary.
     pub has_boundary: bool,
 }
 
-/// A liveness property, as sets of expanded states.
+/// A liveness property. Each predicate is given as the set of expanded states that satisfy it.
 pub struct Claim<'a> {
     pub kind: Kind<'a>,
     /// The states that meet the goal.
@@ -48,7 +48,7 @@ pub struct Claim<'a> {
 /// The kind of a liveness property.
 pub enum Kind<'a> {
     Eventually,
-    /// Holds the states in which the trigger is true.
+    /// The set contains the states in which the trigger is true.
     LeadsTo(&'a BitSet),
     InfinitelyOften,
     EventuallyAlways,
@@ -71,7 +71,7 @@ pub enum Finding {
     /// This fair run violates the property.
     Fails(Lasso),
     /// No fair run violates the property, but a bound or the model's boundary cuts some runs short.
-    /// Holds a shortest path to a state that reaches a bound.
+    /// The field is a shortest path to a state in which a bound disables a step, if there is one.
     Bound(Option<Vec<Number>>),
 }
 
@@ -118,7 +118,8 @@ impl Space<'_> {
         let entry = *stem.last().expect("a way has a state");
         let members = component_of(self.graph, &fair.all, entry);
         let cycle = self.cycle(entry, &members, without_goal.as_ref());
-        // Prefer a dead end unless its run is longer, because it is easier to read than a cycle.
+        // A counterexample that ends in a dead end is easier to read than a cycle. Use one if it is
+        // no longer than the lasso.
         let length = stem.len() + cycle.len();
         let dead_end = match cycle.is_empty() {
             true => None,
@@ -131,7 +132,7 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // The path search stores one number per state.
+        // `way_to` allocates a table as large as `parents`, which may set the peak memory use.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -154,7 +155,8 @@ impl Space<'_> {
         is_allowed && self.graph.is_expanded(state)
     }
 
-    /// The allowed states that are reachable from a root through allowed states.
+    /// Returns the states that a counterexample can visit once its violation has begun. The search
+    /// starts at the `is_root` states, and follows only `is_allowed` states.
     fn region(&self, claim: &Claim<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
@@ -169,7 +171,7 @@ impl Space<'_> {
             _ => (0..states as Number).for_each(&mut add_root),
         }
         if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
-            // Every allowed state is a root.
+            // A violation of these kinds can begin in any allowed state, so the region is complete.
             return region;
         }
         let all_roots = region.clone();
@@ -199,8 +201,9 @@ impl Space<'_> {
         }
     }
 
-    /// A shortest path from an initial state to one of `targets` that passes a root and then visits
-    /// only allowed states. Returns `None` if the path needs more than `length` states.
+    /// Finds a shortest path from an initial state to one of `targets`. The path must pass through
+    /// a state where a violation can begin (`is_root`), and then stay in `is_allowed` states.
+    /// Returns `None` if no such path has at most `length` states.
     fn way_to(&self, claim: &Claim<'_>, targets: &BitSet, length: usize) -> Option<Vec<Number>> {
         const UNKNOWN: Number = Number::MAX;
         let mut from = Segmented::of(UNKNOWN, self.graph.states());
@@ -239,7 +242,8 @@ impl Space<'_> {
         None
     }
 
-    /// Reconstructs the path from an initial state through a root to `state`.
+    /// Reconstructs the path from an initial state to `state`. It follows `from` back to the state
+    /// where the violation begins, and then follows the breadth-first parents.
     fn way_back(&self, state: Number, from: &Segmented<Number>) -> Vec<Number> {
         let mut way = vec![state];
         let mut at = state;
@@ -255,8 +259,9 @@ impl Space<'_> {
         way
     }
 
-    /// Builds a fair cycle from `start` within a fair component, by repeatedly taking the shortest
-    /// path to an unmet obligation. The cycle is empty if the run may stutter at `start`.
+    /// Builds a fair cycle through `start` within the fair component `members`. It repeatedly walks
+    /// to the nearest state or step that fairness or `must` still requires, and then returns to
+    /// `start`. The cycle is empty if the run may stutter at `start`.
     fn cycle(&self, start: Number, members: &BitSet, must: Option<&BitSet>) -> Vec<Step> {
         let mut open = Open::new(self, members, must);
         open.visit(start);
@@ -325,7 +330,7 @@ impl Space<'_> {
 struct Open<'a> {
     space: &'a Space<'a>,
     members: &'a BitSet,
-    /// Weak classes that the cycle must take, unless one of its states disables them.
+    /// The weakly fair classes. The cycle must take each one, or visit a state that disables it.
     weak: Vec<Class>,
     /// Strong classes that the cycle must take.
     strong: Vec<Class>,
@@ -380,7 +385,8 @@ impl<'a> Open<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// Marks as taken every class that has an action from `from` to `to`.
+    /// Records the step from `from` to `to`. The step satisfies every fairness class that has an
+    /// action between these two states.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

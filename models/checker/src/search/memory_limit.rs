@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use super::ceilings::Ceilings;
 
-/// The shortest time between two readings of the resident memory, which cost a system call each.
+/// The minimum interval between readings of the resident memory. Each reading costs a system call.
 const READ_EVERY_MICROS: u64 = 2_000;
 
 /// A limit on how much the resident memory of the process may grow during one search. It is also

@@ -12,7 +12,8 @@ use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witnes
 use super::{FingerprintBits, Options, Settings};
 use crate::properties::{Exploration, Fairness, Parts, Property};
 
-/// Maps a state to a symmetric one. Symmetric states need not all have the same image.
+/// Maps a state to a symmetric state. The result need not be canonical: two symmetric states may
+/// map to different representatives.
 pub type Representative<S> = fn(&S) -> S;
 
 /// Visits every reachable state of `model`, and decides each property. Liveness properties assume
@@ -45,8 +46,10 @@ where
     explore_model((model, properties, fairness), None, &settings)
 }
 
-/// With a `representative`, the search visits only the first state that it reaches in each symmetry
-/// class. Every run is therefore a run of the model. There must be no liveness property.
+/// Searches a model, with symmetry reduction if `representative` is given. The reduction expands
+/// the first state reached in each symmetry class, rather than the class's representative. Every
+/// reported run is therefore a real run of the model. The reduction must not be combined with
+/// liveness properties.
 pub fn explore_model<M>(
     (model, properties, fairness): Parts<'_, M>,
     representative: Option<Representative<M::State>>,
@@ -57,9 +60,11 @@ where
 {
     let mut settings = settings.clone();
     if representative.is_some() {
-        // With more threads, timing would decide each class's first state, and thus the counts.
+        // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
+        // first, and the state counts would vary.
         settings.options.threads = 1;
-        // The stepper omits the successors whose class it has seen.
+        // Diagnosing nondeterminism needs all successors of a state, but the stepper omits those in
+        // symmetry classes that it has already seen.
         settings.names_nondeterminism = false;
     }
     let identities = &Identities::new(&settings);
@@ -91,8 +96,8 @@ struct ModelStepper<'a, M: Model> {
 }
 
 impl<M: Model<State: Clone + Hash + PartialEq>> ModelStepper<'_, M> {
-    /// Records the class of `state`, and returns whether the class is new. Without symmetry, the
-    /// result is always `true`.
+    /// Records the symmetry class of `state`, and returns whether the class is new. Without
+    /// symmetry reduction, the result is always `true`.
     fn is_first_of_class(&self, state: &M::State) -> bool {
         self.symmetry
             .as_ref()

@@ -48,7 +48,8 @@ impl<'a> Monitor<'a> {
         self.count(0);
     }
 
-    /// Counts states that a phase has generated but not kept, and reports if a report is due.
+    /// Adds `states` to the count of states that were generated but not stored. Also reports
+    /// progress if `REPORT_EVERY` has passed since the last report.
     pub(crate) fn count(&self, states: usize) {
         let (status, elapsed) = (&mut *lock(&self.status), self.elapsed());
         status.transient += states;
@@ -72,7 +73,8 @@ impl<'a> Monitor<'a> {
         self.start.elapsed()
     }
 
-    /// The limit, if any, that stops a search with `states` states and `bytes` allocated bytes.
+    /// Returns the reason to stop, if the search was interrupted or has exceeded a limit. `states`
+    /// and `bytes` give the current size of the search.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
         let options = &self.settings.options;
         if options

@@ -85,7 +85,7 @@ pub struct Walks {
     /// The number of walks. Their seeds count up from
     /// [`Settings::first_seed`](crate::Settings::first_seed).
     pub count: u64,
-    /// The maximum number of steps in one walk, over all its branches. A walk keeps one state in
-    /// memory for each step.
+    /// The maximum number of steps in one walk, including those taken after backtracking from a
+    /// dead end. A walk keeps one state in memory for each step.
     pub steps: usize,
 }

@@ -27,11 +27,12 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// One in this many classes is sampled, because comparing a class's steps takes several times as
-/// long as finding the class.
+/// The soundness check samples one in this many equivalence classes, because checking a class's
+/// steps takes several times as long as finding the class.
 const ASKED: u64 = 8;
 
-/// Whether [`Quotient::has_same_steps`] compares the steps of the class with this canonical form.
+/// Whether the equivalence class of `canonical` is in the sample that [`Quotient::has_same_steps`]
+/// checks in full.
 #[doc(hidden)]
 pub fn is_sampled(canonical: &impl Hash) -> bool {
     FixedState::default().hash_one(canonical) % ASKED == 0
@@ -130,8 +131,9 @@ impl<M: Comparable> Quotient<M> {
 }
 
 impl<M: Comparable> Quotient<M> {
-    /// Whether a state and its canonical form have equivalent steps. Matching steps must lead to
-    /// the same class, have the same fairness class, and agree on each step property in `claims`.
+    /// Whether `state` and its canonical form have matching steps. Two steps match if they lead to
+    /// equivalent states, have the same fairness class, and agree on each step property in
+    /// `claims`.
     pub fn commutes(
         &self,
         state: &M::State,
@@ -187,8 +189,8 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Compares the canonical form of a class with a second member, which `other` derives from the
-    /// canonical form. Both states must agree on the state properties in `claims`.
+    /// Tests that the members of an equivalence class behave alike. `other` derives a second member
+    /// from the canonical form. Both must agree on the state properties in `claims`.
     ///
     /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
     /// for the second member and for the representative that the search expands.
@@ -269,7 +271,8 @@ impl<M: Comparable> Quotient<M> {
     /// Converts a run of the quotient to a run of the original model, with `turns` iterations of
     /// its cycle.
     pub fn unroll(&self, run: &Run<Self>, turns: usize) -> Run<M> {
-        // The representatives form a run of the model until the first iteration of the cycle ends.
+        // The stem and the first iteration of the cycle are already a run of the original model, so
+        // they are copied. Later iterations are recomputed.
         let begins = run.cycle.unwrap_or(run.steps.len());
         let (stem, cycle) = run.steps.split_at(begins);
         let first = stem.iter().chain(cycle.iter().filter(|_| turns > 0));
@@ -303,7 +306,7 @@ macro_rules! conditions {
 type OwnCondition<M> = fn(&M, &<M as Model>::State) -> bool;
 
 impl<M: Comparable> Quotient<M> {
-    /// Stateright takes no closures, so each index needs a function.
+    /// One function per property index, because Stateright's properties cannot be closures.
     const CONDITIONS: [OwnCondition<Self>; 64] = conditions![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33
         34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63
@@ -313,7 +316,9 @@ impl<M: Comparable> Quotient<M> {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
     }
 
-    /// Checks the initial states and the successors of a class before the search can merge them.
+    /// Whether each initial state and each successor of `class` agrees with its canonical form on
+    /// all properties. Successors are checked from their parent, because the search discards a
+    /// state if it has already seen an equivalent one.
     fn agrees(&self, class: &Representative<M::State>) -> bool {
         let (model, properties) = (&self.model, self.model.properties());
         let states = [model.init_states(), model.next_states(class.canonical())];
@@ -375,9 +380,11 @@ impl<M: Comparable> Model for Quotient<M> {
         self.model.as_svg(path)
     }
 
-    /// The model's own properties (at most 64), and the check that the canonical form preserves
-    /// them. An `eventually` property adds the check that no step stays within its class, because
-    /// the quotient would hide a cycle of such steps.
+    /// Returns the model's own properties (at most 64), plus a check that the canonical form
+    /// preserves them.
+    ///
+    /// If the model has an `eventually` property, a second check rejects steps between distinct but
+    /// equivalent states while the goal is false. The quotient would hide a cycle of such steps.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

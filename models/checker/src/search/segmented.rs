@@ -20,19 +20,17 @@ impl<T> Default for Segmented<T> {
 }
 
 impl<T: Copy> Segmented<T> {
-    /// A list of equal items.
+    /// Creates a list of `len` copies of `item`.
     pub fn of(item: T, len: usize) -> Self {
         let mut list = Self::default();
         list.resize(len, item);
         list
     }
 
-    /// The number of items.
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// The item at an index.
     pub fn get(&self, at: usize) -> T {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)]
     }
@@ -42,12 +40,10 @@ impl<T: Copy> Segmented<T> {
         prefetch_index::prefetch_index(&self.segments[at >> SEGMENT_BITS], at & (SEGMENT - 1));
     }
 
-    /// Replaces the item at an index.
     pub fn set(&mut self, at: usize, item: T) {
         self.segments[at >> SEGMENT_BITS][at & (SEGMENT - 1)] = item;
     }
 
-    /// Adds an item at the end.
     pub fn push(&mut self, item: T) {
         let segment = self.len >> SEGMENT_BITS;
         if segment == self.segments.len() {
@@ -65,12 +61,10 @@ impl<T: Copy> Segmented<T> {
         self.segments[self.len >> SEGMENT_BITS].pop()
     }
 
-    /// The last item.
     pub fn last(&self) -> Option<T> {
         Some(self.get(self.len.checked_sub(1)?))
     }
 
-    /// Adds items at the end.
     pub fn extend(&mut self, items: impl IntoIterator<Item = T>) {
         items.into_iter().for_each(|item| self.push(item));
     }
@@ -99,7 +93,6 @@ impl BitSet {
         Self(Segmented::of(0, limit.div_ceil(64)))
     }
 
-    /// Whether the set contains `number`.
     pub fn contains(&self, number: u32) -> bool {
         self.0.get(number as usize / 64) >> (number % 64) & 1 == 1
     }
@@ -112,7 +105,6 @@ impl BitSet {
         word >> (number % 64) & 1 == 0
     }
 
-    /// Removes a number.
     pub fn remove(&mut self, number: u32) {
         let at = number as usize / 64;
         self.0.set(at, self.0.get(at) & !(1 << (number % 64)));

@@ -46,10 +46,10 @@ pub struct Settings<'a> {
     /// Threads, limits and progress reports.
     pub options: Options<'a>,
     /// If true (the default), a property that declares which parts of a state it reads is evaluated
-    /// once for each distinct argument. If false, it is evaluated on every state.
+    /// only once for each distinct value of those parts. If false, it is evaluated on every state.
     pub caches_properties: bool,
-    /// The names of the properties to check; `None` (the default) for all. The checks of reductions
-    /// always run, because every verdict depends on them.
+    /// The names of the properties to check, or `None` (the default) for all. The soundness checks
+    /// of state-space reductions always run, because every verdict depends on them.
     pub properties: Option<&'a [&'static str]>,
     /// If true, Quorate's search stops at the end of the first level on which a safety property is
     /// violated unexpectedly. The default is false.
@@ -62,33 +62,36 @@ pub struct Settings<'a> {
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states that the search for a mutant visited.
     pub mutant_states: Option<&'a AtomicUsize>,
-    /// If true, properties are decided on the states within the model's boundary, as Stateright
-    /// does. A liveness property stays undecided if a run can leave the boundary before it reaches
-    /// the goal. If false (the default), no property holds once the boundary excludes a state.
+    /// If true, properties are decided on the states within the model's boundary, as in Stateright.
+    /// A liveness property still stays undecided if a run can leave the boundary before it reaches
+    /// the goal.
+    ///
+    /// If false (the default) and the boundary excludes any state, every property without a witness
+    /// is undecided.
     pub decides_within_boundary: bool,
     /// The kind of search.
     pub search: Search,
     /// Whether to say on standard error why subsumption does not apply.
     pub(crate) explains_search: bool,
-    /// A search with more states than this stops as it does at the memory limit.
+    /// The state limit. A search that exceeds it stops with `End::Memory`.
     pub(crate) states_max: usize,
-    /// Set when a search exceeds `states_max`. The report may show a lower count, because it omits
-    /// the states after stabilisation.
+    /// The search sets this flag when it exceeds `states_max`. The report's state count may still
+    /// be below the limit, because it omits the states explored after the network stabilises.
     pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
-    /// States that are this many steps from the start are not expanded. The search then ends at a
-    /// boundary, with states in its frontier.
+    /// The depth limit. States this many steps from an initial state are not expanded, and the
+    /// search ends with `End::Boundary`.
     pub(crate) depth_max: usize,
     /// Whether the search stops once every property has a witness.
     pub(crate) stops_when_decided: bool,
-    /// Whether the search stops to show a run if its depth keeps growing but its frontier does not.
+    /// Whether the search stops when the state space looks infinite. See `Growth`.
     pub(crate) stops_at_growth: bool,
-    /// Whether a nondeterministic step gets a verdict. Otherwise the search panics.
+    /// Whether a nondeterministic step is reported as a violation. If false, the search panics.
     pub(crate) names_nondeterminism: bool,
     pub(crate) comparison: Comparison,
     /// Whether random walks treat an action without a next state as a stuttering step, and check
     /// the step properties on it.
     pub(crate) judges_stuttering: bool,
-    /// Whether the user has chosen the memory limit, which then overrides a builder's limit.
+    /// Whether the user gave `--memory`. That flag overrides a limit set through `ModelCheck`.
     pub(crate) has_memory_flag: bool,
     /// Receives the name of a violated safety property, and whether the property was expected to
     /// hold. One check may report a property several times.
@@ -110,13 +113,14 @@ impl<F> Debug for Listener<F> {
 }
 
 impl<'a> Settings<'a> {
-    /// Lets a function receive the phase of the search before each report of progress.
+    /// Registers a callback that receives the name of the search phase before each progress report.
     #[doc(hidden)]
     pub fn report_phases(&mut self, to: Phases<'a>) {
         self.phases = Some(Listener(to));
     }
 
-    /// Scales `limit`, which suits the default of 8 GiB, in proportion to a higher memory limit.
+    /// Scales `limit` by the ratio of the memory limit to its default of 8 GiB. The result is never
+    /// lower than `limit`.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8
@@ -142,8 +146,8 @@ impl<'a> Settings<'a> {
         self
     }
 
-    /// Declares that the model's step properties can distinguish a stuttering step from a disabled
-    /// action.
+    /// Makes random walks check step properties on actions that have no next state. Such an action
+    /// then counts as a stuttering step instead of as disabled.
     #[doc(hidden)]
     #[must_use]
     pub fn with_stuttering(mut self) -> Self {
@@ -159,7 +163,8 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Notes that the full search takes the place of subsumption.
+    /// Tells the user why the full search is used instead of subsumption, if such notes are
+    /// enabled.
     #[doc(hidden)]
     pub fn decline(&self, why: &str) {
         if self.explains_search && self.search != Search::Full {

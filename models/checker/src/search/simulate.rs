@@ -4,9 +4,10 @@
 //! a dead end, it branches from one of its earlier states. Restarting instead would spend most
 //! steps on the same few likely runs.
 //!
-//! Each branch draws new weights for the kinds of actions, so some branches have many crashes and
-//! others have none (A. Groce, C. Zhang, E. Eide, Y. Chen, J. Regehr: Swarm Testing, ISSTA 2012).
-//! The probability of a kind does not depend on how many actions it has.
+//! Each branch draws new weights for the kinds of actions (their enum variants), so some branches
+//! have many crashes and others have none (A. Groce, C. Zhang, E. Eide, Y. Chen, J. Regehr: Swarm
+//! Testing, ISSTA 2012). The probability of a kind does not depend on how many actions of that kind
+//! are enabled.
 //!
 //! A witness is shrunk by removing actions for as long as it remains a witness (A. Zeller, R.
 //! Hildebrandt: Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
@@ -31,7 +32,7 @@ use super::{Options, Settings, Walks};
 use crate::properties::validate::validate;
 use crate::properties::{End, Exploration, Memory, Panic, Progress, Property, Run, Verdict};
 
-/// The base-2 logarithm of the largest ratio between the weights of two kinds of action.
+/// Each kind of action gets a random weight between 1 and `2^PREFERENCE`.
 const PREFERENCE: u64 = 6;
 /// The number of steps between two checks of the time and memory limits.
 const LIMITS_EVERY: usize = 1 << 12;
@@ -137,7 +138,7 @@ struct Walk<M: Model> {
     seed: u64,
     initial: M::State,
     actions: Vec<M::Action>,
-    /// Whether the last action is being tried.
+    /// Whether the last action is still being executed. If so, a panic is attributed to it.
     is_trying: bool,
     /// Whether this walk has found a witness that ends the simulation.
     is_last: bool,
@@ -151,10 +152,11 @@ struct Fork<M: Model> {
     step: Option<usize>,
 }
 
-/// All branches of a walk.
+/// The tree of steps that one walk has taken. At a dead end, the walk starts a new branch from an
+/// earlier state.
 struct Branches<M: Model> {
     random: Rng,
-    /// The seed of the current branch's preferences.
+    /// The seed that determines the weight of each kind of action on the current branch.
     preferences: u64,
     visited: HashSet<u64>,
     /// Each step, with the index of its predecessor.
@@ -163,7 +165,8 @@ struct Branches<M: Model> {
 }
 
 impl<M: Model<Action: Clone>> Branches<M> {
-    /// Takes `walk` back to a random fork. Returns `None` if no fork is left.
+    /// Rewinds `walk` to a random earlier state, and draws new action weights. Returns `None` if no
+    /// state is left to branch from.
     fn branch_off(&mut self, walk: &mut Walk<M>) -> Option<Fork<M>> {
         let fork = self.random.choice(0..self.forks.len())?;
         let fork = self.forks.swap_remove(fork);
@@ -199,7 +202,7 @@ struct Simulation<'a, M: Model> {
     caught: Mutex<Option<(u64, Caught<M>)>>,
     /// The seed of the next walk.
     next: AtomicU64,
-    /// The seed at which the walks end.
+    /// The exclusive upper bound on seeds. It is lowered when a walk ends the simulation early.
     end: AtomicU64,
     steps: AtomicUsize,
     longest: AtomicUsize,
@@ -300,7 +303,8 @@ where
             && let Some(mut fork) = current
         {
             let Some(next) = self.step(&mut fork, &mut branches, walk) else {
-                // The walk that ends the simulation needs no further branch.
+                // At a dead end, branch from an earlier state. Stop instead if this walk has
+                // already found the witness that ends the simulation.
                 current = branches.branch_off(walk).filter(|_| !walk.is_last);
                 continue;
             };
@@ -370,7 +374,8 @@ where
         None
     }
 
-    /// Records the walk for each property that it witnesses, unless an earlier walk is recorded.
+    /// Records `walk` as the witness of each property that `is_shown` accepts. An existing witness
+    /// is replaced only by a walk with a lower seed.
     fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {
@@ -409,7 +414,8 @@ where
         let end = self.end.load(Ordering::Relaxed);
         let verdicts = self.properties.iter().zip(&self.shown);
         let verdicts = verdicts.map(|(property, shown)| {
-            // Ignore walks past the last seed, which a single thread would not have taken.
+            // Other threads may have taken walks with seeds beyond `end`. Ignore those walks, so
+            // that the result does not depend on the number of threads.
             let shown = lock(shown).take().filter(|walk| walk.seed < end);
             let run = shown.map(|walk| self.run(property, walk));
             Verdict::new(property.clone(), run, false)
@@ -548,7 +554,8 @@ where
     }
 }
 
-/// Chooses a kind of action with the weights that `seed` determines, then an action of that kind.
+/// Returns the index of a random action. It first picks an enum variant, with weights derived from
+/// `seed`, and then picks uniformly among the actions of that variant.
 pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
     let mut kinds: Vec<(Discriminant<A>, u64)> = Vec::new();
     for action in actions {
@@ -695,7 +702,8 @@ mod tests {
         };
         let walked = simulate(&model, &properties, walks, &Options::default());
         assert_eq!(walked.progress.generated, 1008);
-        // Every witness was replayed, regardless of its branch.
+        // A verdict holds only if its witness can be replayed, so this also tests the witnesses
+        // that the walk found after backtracking.
         assert!(walked.verdicts.iter().all(Verdict::holds));
     }
 

@@ -117,12 +117,14 @@ where
         frontier: 0,
         elapsed: start.elapsed(),
     };
-    // Stateright rebuilds each discovery's path by stepping the model, which may panic again.
+    // Skip the discoveries after a panic. Stateright rebuilds their paths by running the model,
+    // which could panic again.
     let mut discoveries = match end {
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),
     };
-    // The paths above need the model's actions, so the workers are stopped only now.
+    // Stop the workers only after `discoveries()`. The flag disables all actions, and Stateright
+    // needs the actions to rebuild the paths.
     (checker.model().is_stopped).store(true, Ordering::Relaxed);
     let over_states = properties.iter().filter(|property| {
         matches!(

@@ -17,18 +17,20 @@ use crate::properties::{Fairness, Property};
 /// The fairness class of an action: an assumption's index, and a class number within it.
 pub type ClassName = (usize, u64);
 
-/// Steps a model on one thread of a search.
+/// Generates a model's successor states. Each thread of a search has its own stepper.
 ///
-/// A state in the frontier is a slice of [`Stepper::width`] words. A *candidate* is a state that
-/// the stepper holds until the search knows whether it is new.
+/// The frontier stores each state as a slice of `Word`s, of length [`Stepper::width`]. A
+/// *candidate* is a generated state that the stepper holds until the search knows whether it is
+/// new.
 pub trait Stepper<M: Model>: Send {
-    /// The unit in which states are stored.
+    /// The element type of a stored state, such as an interned id or the whole `M::State`.
     type Word: Send;
 
     /// Whether [`Stepper::expand`] defers the boundary check to [`Stepper::is_within_boundary`].
     const DEFERS_BOUNDARY: bool = false;
 
-    /// Whether a candidate that was never visited is within the boundary.
+    /// Whether a newly generated state is within the model's boundary. The search calls this only
+    /// for unvisited states, and only if `DEFERS_BOUNDARY` is set.
     fn is_within_boundary(&mut self, _candidate: usize) -> bool {
         true
     }
@@ -41,17 +43,18 @@ pub trait Stepper<M: Model>: Send {
         fingerprint(state, bits)
     }
 
-    /// The number of words in a state.
+    /// The length of the `Word` slice that stores one state.
     fn width(&self) -> usize;
 
-    /// Sets the properties, by index, that have no witness yet. The set only shrinks. This call
-    /// begins each level.
+    /// Tells the stepper which properties, by index, still need a witness. The search calls this at
+    /// the start of each breadth-first level, and the set only ever shrinks.
     fn look_for(&mut self, properties: &[usize]);
 
-    /// Makes a state a candidate, and returns the candidate's number.
+    /// Stores `state` temporarily as a candidate, and returns an index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Adds the index of each plane that contains `state` to `containing`. `planes` never changes.
+    /// Tests `state` against each set of states in `planes`, and appends the indexes of the
+    /// matching sets to `containing`. `planes` is the same in every call.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
     /// Whether the liveness check needs the steps from a state. If this returns `false`, every
@@ -63,7 +66,8 @@ pub trait Stepper<M: Model>: Send {
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
 
-    /// Appends `candidate` to `frontier`, and adds the properties that it witnesses to `witnessed`.
+    /// Appends the state with index `candidate` to `frontier`. If that state is a witness of any
+    /// properties, their indexes are appended to `witnessed`.
     fn keep(
         &mut self,
         candidate: usize,
@@ -72,24 +76,24 @@ pub trait Stepper<M: Model>: Send {
         witnessed: &mut Vec<usize>,
     );
 
-    /// Drops all candidates.
+    /// Drops the candidates: the generated states that the stepper holds temporarily.
     fn clear(&mut self);
 }
 
-/// A set of states by which a liveness property is decided. The numbers are the index of the
-/// property and its case.
+/// Identifies a set of states that the liveness check needs. The first field is the property's
+/// index. The second is the case of a *leads to*, such as a process index.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Plane {
     /// The states that meet the goal.
     Goal(usize, usize),
     /// The states that meet the trigger of a *leads to*.
     Trigger(usize, usize),
-    /// The states in which a bound of the model withholds a step.
+    /// The states in which a bound of the model disables a step.
     Bound(usize),
 }
 
 impl Plane {
-    /// Whether the plane contains a state.
+    /// Whether `state` belongs to this set.
     pub fn contains<M: Model>(
         self,
         properties: &[Property<M>],
@@ -136,10 +140,10 @@ pub fn class_of<M: Model>(
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Successor {
     pub fingerprint: Fingerprint,
-    /// `None` if the state is outside the model's boundary.
+    /// The stepper's index for the next state, or `None` if that state is outside the boundary.
     pub candidate: Option<u32>,
     pub class: Class,
-    /// How many actions of the parent were begun, including the action of this step.
+    /// The position of this step's action among the parent state's actions, counted from 1.
     pub begun: u32,
 }
 
@@ -147,13 +151,13 @@ pub(crate) struct Successor {
 #[derive(Debug)]
 pub struct Successors<'a> {
     bits: FingerprintBits,
-    /// `None` if the search keeps no steps.
+    /// The table of fairness classes, or `None` if the search does not check liveness.
     classes: Option<&'a Classes>,
     known_classes: KnownClasses,
     pub(crate) list: Vec<Successor>,
-    /// The steps from the current state that show a property, as `(property, next state)`.
+    /// The witnesses among the current state's steps, as `(property index, next state)`.
     pub(crate) witnessed: Vec<(usize, Fingerprint)>,
-    /// How many actions of the current state were begun.
+    /// How many of the current state's actions have been started. This locates a panic.
     pub(crate) begun: u32,
     pub(crate) generated: usize,
 }
@@ -194,7 +198,8 @@ impl<'a> Successors<'a> {
         self.generated += 1;
     }
 
-    /// Notes a step to a candidate. `class` is called only if the search keeps steps.
+    /// Records a step to the state that the stepper holds at index `candidate`. `class` computes
+    /// the step's fairness class, and is called only if the search checks liveness.
     #[inline]
     pub fn step(
         &mut self,

@@ -1,9 +1,12 @@
 //! Searches for one run in which several features all occur.
 //!
-//! A state does not record which features a run has used, because that would enlarge the exhaustive
-//! search. This search therefore pairs each state with the signs (evidence of features) seen so
-//! far. It follows seeded random paths, mostly from the states with the most signs. Each path
-//! postpones a random set of signs, because an early fault can exhaust bounds that features need.
+//! A model's state does not record which features a run has used, because that would enlarge the
+//! exhaustive search. This search therefore pairs each state with the set of features and faults
+//! seen so far. A `Sign` detects each of them.
+//!
+//! The search follows seeded random paths, and prefers to continue from the states with the largest
+//! sets. Each path postpones a random subset of the features and faults, because an early fault can
+//! use up a bound that a feature needs.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::Hash;
@@ -14,7 +17,7 @@ use stateright::Model;
 use super::FingerprintBits;
 use super::fingerprint::fingerprint;
 
-/// The evidence that a step uses a feature, or is a fault.
+/// A test that detects whether a step uses a certain feature or injects a certain fault.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub enum Sign {
@@ -27,17 +30,19 @@ pub enum Sign {
 }
 
 impl Sign {
-    /// A bit for each of the signs that `is_shown` accepts.
+    /// Returns a mask in which bit `i` is set if `is_shown` accepts `signs[i]`.
     pub fn bits(signs: &[Self], mut is_shown: impl FnMut(Self) -> bool) -> u64 {
         let signs = signs.iter().rev();
         signs.fold(0, |bits, sign| bits << 1 | u64::from(is_shown(*sign)))
     }
 }
 
-/// A bit for each sign of a step, or `None` to skip the step.
+/// Maps a step to a bit mask of the `Sign`s that it matches, or to `None` to skip the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
-/// Whether some run shows all `count` signs. Returns `None` if undecided after `states_max` states.
+/// Whether a single run matches all of `count` feature tests (`Sign`s). `shown` returns a bit mask
+/// of the tests that a step matches. The result is `None` if the search is still undecided after
+/// `states_max` states.
 pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     model: &M,
     count: usize,
@@ -47,9 +52,10 @@ pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     assert!(count <= 64, "a combination has at most 64 signs");
     let mut random = Rng::with_seed(0);
     let (mut sets, mut put_off) = (random.fork(), 0);
-    // A range of `usize` would draw different numbers on 32-bit machines.
+    // Draw a `u32`, because a `usize` would give different numbers on 32-bit machines.
     let mut below = move |count: usize| random.u32(..count as u32) as usize;
-    // The unexpanded states, by the number and the set of their signs.
+    // The unexpanded states, keyed by `(seen.count_ones(), seen)`. `seen` is the bit mask of the
+    // features used on the path to the state.
     let mut open = BTreeMap::from([((0, 0), model.init_states())]);
     let (mut visited, mut actions) = (HashSet::new(), Vec::new());
     let mut path: Option<(u64, M::State)> = None;

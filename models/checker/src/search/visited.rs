@@ -1,4 +1,4 @@
-//! Stores a fingerprint and a number for each state that a search has visited.
+//! The visited table, which maps each state's fingerprint to a sequential id (its `Number`).
 //!
 //! States are numbered level by level, and by fingerprint within a level, so that numbers do not
 //! depend on threads. While a level is being generated, its new states have provisional numbers.
@@ -60,10 +60,10 @@ impl Stored for u128 {
     }
 }
 
-/// A state's number, or a provisional one if it is new on the level that is being generated.
+/// The id of a state. A new state has a provisional id until its breadth-first level is complete.
 pub type Number = u32;
 
-/// How many states a search can number.
+/// The maximum number of states in a search.
 pub const NUMBERS_MAX: usize = (1 << 31) - 1;
 const PROVISIONAL: Number = 1 << 31;
 const VACANT: Number = Number::MAX;
@@ -74,7 +74,8 @@ const SHARDS: usize = 1 << SHARD_BITS;
 const LOAD_MAX: f64 = 0.85;
 /// The growth factor. It is small, because empty slots count against the memory limit.
 const GROWTH: f64 = 1.2;
-/// Growing blocks all threads, so all shards that are at most `1 / FREE_PART` free grow at once.
+/// When one shard is full, every shard with at most `1 / FREE_PART` of its capacity free grows too.
+/// Shards grow together because each resize blocks all threads.
 const FREE_PART: usize = 32;
 const CAPACITY_MIN: usize = 8;
 
@@ -83,7 +84,7 @@ const CAPACITY_MIN: usize = 8;
 struct Entry<F: Stored> {
     fingerprint: F::Words,
     number: AtomicU32,
-    /// For a new state, the smallest number among its parents.
+    /// The lowest id among the state's parents. It is used only on the level that finds the state.
     parent: AtomicU32,
 }
 
@@ -129,7 +130,7 @@ struct Filling<F> {
 #[repr(align(128))]
 struct Apart<T>(T);
 
-/// There is no room for another entry.
+/// The error for a shard that must grow before it can take another entry.
 struct Full;
 
 impl<F: Stored> Shard<F> {
@@ -151,8 +152,8 @@ impl<F: Stored> Shard<F> {
         (place >> 64) as usize
     }
 
-    /// Probes from slot `at`, and returns the index and state number of the matching or first
-    /// vacant slot. Returns `None` if the shard has no slots.
+    /// Probes from slot `at` until it finds `fingerprint` or a vacant slot. Returns that slot's
+    /// index and its `number` field, or `None` if the shard has no slots.
     fn find(&self, fingerprint: F, mut at: usize) -> Option<(usize, Number)> {
         loop {
             let entry = self.entries.get(at)?;
@@ -212,8 +213,9 @@ impl<F: Stored> Shard<F> {
         vacant.resize_with(new, Entry::vacant);
         let entries = std::mem::replace(&mut self.entries, vacant);
         self.room = (new as f64 * LOAD_MAX) as usize;
-        // The old entries are almost in the order of their places. The run of occupied slots that
-        // was filled last is skipped without reading it.
+        // The old entries are almost sorted by home slot, so consecutive entries often probe the
+        // same slots. `run` is the latest range of slots known to be occupied, and probing skips
+        // it.
         let mut run = 0..0;
         for entry in entries {
             if entry.number.load(Ordering::Relaxed) == VACANT {
@@ -238,8 +240,8 @@ impl<F: Stored> Shard<F> {
         ((new - old) * bytes, old * bytes)
     }
 
-    /// Numbers the new states from `first`, in fingerprint order. Returns their numbers in
-    /// insertion order, and their parents in the order of the new numbers.
+    /// Assigns final ids to this level's new states, in fingerprint order and starting at `first`.
+    /// Returns two lists: the ids in insertion order, and the states' parents in id order.
     fn settle(&self, first: usize) -> (Vec<Number>, Vec<Number>) {
         let fresh = std::mem::take(&mut self.filling().fresh);
         let mut order: Vec<(F, u32)> = fresh.into_iter().zip(0..).collect();
@@ -287,13 +289,13 @@ impl<F: Stored> Shard<F> {
 /// The result of a visit.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
-    /// The state's number, which is provisional if the state is new on the current level.
+    /// The state's id, which is provisional if the state is new on the current level.
     pub number: Number,
     /// Whether the state was never visited before.
     pub is_new: bool,
 }
 
-/// The final numbers of a level's new states.
+/// The final ids of the states that one breadth-first level has found.
 pub struct Level {
     numbers: Vec<Vec<Number>>,
     /// The parent of each new state, ordered by state number.
@@ -315,7 +317,8 @@ impl Level {
 /// The set of visited states, with 64-bit or 128-bit fingerprints.
 pub struct Visited(Bits<Table<u64>, Table<u128>>);
 
-/// A handle for inserting states. The table cannot grow while another visitor holds its lock.
+/// A handle for inserting states. It holds a read lock, which keeps other threads from growing the
+/// table.
 pub struct Visitor<'a>(Bits<TableVisitor<'a, u64>, TableVisitor<'a, u128>>);
 
 enum Bits<T64, T128> {
@@ -362,7 +365,7 @@ impl Visited {
         })
     }
 
-    /// Returns the number of a visited state. The state's level must have been settled.
+    /// Returns the id of a visited state. `settle` must have been called for the state's level.
     pub fn number(&self, fingerprint: Fingerprint) -> Option<Number> {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
@@ -372,7 +375,7 @@ impl Visited {
         of_either!(&self.0, |table| table.pack())
     }
 
-    /// Ends a level, and numbers its new states from `first` on.
+    /// Ends a breadth-first level, and gives its new states their final ids, starting at `first`.
     pub fn settle(&self, first: usize, threads: usize) -> Level {
         of_either!(&self.0, |table| table.settle(first, threads))
     }
@@ -455,7 +458,7 @@ impl<F: Stored> Table<F> {
             let settled = indices.map(|index| shards[index].settle(firsts[index]));
             settled.collect()
         };
-        // A small level is not worth a thread.
+        // Add one thread per 4,096 new states, because less work does not repay starting a thread.
         let threads = threads.clamp(1, 1 + (next - first) / 4096).min(SHARDS);
         let part = SHARDS.div_ceil(threads);
         let part = &|thread: usize| thread * part..SHARDS.min((thread + 1) * part);
@@ -506,7 +509,8 @@ impl<F: Stored> TableVisitor<'_, F> {
         if let Some(shards) = &self.shards {
             let shard = &shards[shard_of(fingerprint)];
             let place = shard.place(fingerprint);
-            // The table is so full that a probe often continues in the next two cache lines.
+            // Prefetch three cache lines, because the high load factor often makes probes that
+            // long.
             for line in 0..3 {
                 prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
             }

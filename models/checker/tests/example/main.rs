@@ -1,11 +1,11 @@
-//! The example is a model that is none of Quorate's, on the same command line.
+//! Tests the `lock-server` example, which runs a user-defined model on Quorate's command line.
 
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
 mod shards;
 
-/// The example, which cargo builds beside the tests.
+/// The path of the example's executable, which Cargo builds together with the tests.
 fn program() -> PathBuf {
     let mut program = std::env::current_exe().expect("a test is a program");
     program.pop();
@@ -119,7 +119,7 @@ fn the_summary_has_the_headline_properties_of_the_model() {
     assert!(told.contains(lines), "{told}");
 }
 
-/// The words that bash offers for the last word of a line, after it has loaded the completions.
+/// Returns bash's completions for the last word of `line`, using the program's completion script.
 fn completed(line: &str) -> String {
     let script = r#"
         eval "$("$0" completions bash)"

@@ -1,4 +1,4 @@
-//! `--shard` and `merge`.
+//! Tests splitting a run with `--shard`, and combining the reports with `merge`.
 
 use std::path::Path;
 use std::process::{Command, Output};

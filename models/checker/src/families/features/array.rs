@@ -1,4 +1,5 @@
-//! Holds the generator's result: the covering array, and its findings about the other cells.
+//! Reads and writes the covering array: the generated instances that together cover a model's
+//! feature combinations. The file also records which combinations (*cells*) have no instance.
 
 use std::fmt::Write;
 
@@ -12,11 +13,12 @@ const HEADER: &str = "\
 const LARGER: &str = "needs a larger size";
 const APART: &str = "cannot occur together";
 const NOT_FOUND: &str = "the search gave up";
-/// Older generators wrote this label for both `apart` and `not_found`, so it proves nothing.
+/// A legacy label that could mean either `APART` or `NOT_FOUND`. It is read as `NOT_FOUND`, the
+/// weaker statement.
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
-/// An instance of the default run.
+/// A generated instance that is checked by default.
 #[derive(Clone)]
 pub struct Row {
     pub name: &'static str,
@@ -28,13 +30,15 @@ pub struct Row {
 #[derive(Clone, Default)]
 pub struct Array {
     pub rows: Vec<Row>,
-    /// The cells whose features first occur together at a size beyond the base, with that size.
+    /// The combinations whose features occur in one run only with larger bounds than the base
+    /// instance has. Each entry records the smallest size that suffices.
     pub larger: Vec<Combination>,
-    /// The cells whose features never occur together, as an exhaustive search at each size showed.
+    /// The combinations whose features never occur in one run. An exhaustive search at each size
+    /// proved this.
     pub apart: Vec<Combination>,
-    /// The cells whose search reached its limit before finding a run with all their features.
+    /// The combinations for which the search hit its limit before any run used all the features.
     pub not_found: Vec<Combination>,
-    /// The required cells that no instance within the limit covers.
+    /// The combinations that should be checked by default, but exceed the state limit.
     pub too_large: Vec<Combination>,
 }
 
@@ -83,13 +87,13 @@ impl Array {
         text
     }
 
-    /// Whether the combination contains a cell whose features cannot occur together.
+    /// Whether `combination` includes features that are known never to occur in the same run.
     pub fn is_apart(&self, combination: Combination) -> bool {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// The combination at the largest size that any of its cells needs. `None` if the features of
-    /// one of its cells were never found together.
+    /// Returns `combination` with the largest size that any subset of its features needs. Returns
+    /// `None` if it includes features that the generator never saw in the same run.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

@@ -1,6 +1,7 @@
 //! A set of features with at most one fault.
 
-/// Features, a fault and a size, by their positions in a [`Declaration`].
+/// A choice of features, fault and instance size. Each is stored as an index into the model's
+/// [`Declaration`].
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Combination {
     /// A bit for each feature.
@@ -8,7 +9,8 @@ pub struct Combination {
     pub fault: Option<usize>,
     /// Whether liveness is checked as well as safety.
     pub is_live: bool,
-    /// 0 for the base, and otherwise the position in `Declaration::sizes`, counted from 1.
+    /// Selects the instance's bounds: 0 is the base instance, and `n` is
+    /// `Declaration::sizes[n - 1]`.
     pub size: usize,
     /// Whether the bounds of `--deep` apply.
     pub is_deep: bool,
@@ -17,7 +19,8 @@ pub struct Combination {
 impl Combination {
     pub const LIVENESS: &str = "liveness";
     pub const DEEP: &str = "deep";
-    /// Each feature and fault takes at least one of the 64 bits of a run's signs.
+    /// The search records the features and the fault that a run has used in a 64-bit mask. Each
+    /// takes at least one bit, so this limit must stay below 64.
     pub const FEATURES_MAX: usize = 48;
 
     pub fn features(self) -> impl Iterator<Item = usize> + Clone {
@@ -29,7 +32,8 @@ impl Combination {
         self
     }
 
-    /// Whether `self` has the fault and all the features of `other`. Liveness includes safety.
+    /// Whether `self` has the same fault as `other`, and all of its features. If `other` checks
+    /// liveness, `self` must check liveness too.
     pub fn covers(self, other: Self) -> bool {
         self.features & other.features == other.features
             && self.fault == other.fault

@@ -14,11 +14,11 @@ use crate::search::together::Sign;
 /// The values of each flag. A flag that may be repeated can have several.
 type Flags = BTreeMap<&'static str, Vec<&'static str>>;
 
-/// A feature, a fault or a size.
+/// A named set of flags that enables a feature, enables a fault, or raises the bounds (a *size*).
 pub struct Item {
     pub name: &'static str,
     flags: Flags,
-    /// The evidence that a run uses this item.
+    /// The tests on steps that detect whether a run uses this item.
     signs: Vec<Sign>,
 }
 
@@ -36,17 +36,18 @@ impl Item {
 pub struct Declaration {
     pub features: Vec<Item>,
     pub faults: Vec<Item>,
-    /// The sizes beyond the base, in increasing order.
+    /// The sets of bounds that are larger than the base instance's, in increasing order.
     pub sizes: Vec<Item>,
-    /// The written instances that `--deep` adds.
+    /// The names of the non-generated instances that `--deep` also checks.
     pub deep_instances: Vec<&'static str>,
-    /// The written instances that do not use the full search.
+    /// The search algorithm of each non-generated instance that does not use the full search.
     pub searches: Vec<(&'static str, Search)>,
-    /// The search of the generated instances, if it is not the full one.
+    /// The search algorithm of the generated instances. `None` means the full search.
     pub generated_search: Option<Search>,
     /// The state limit for one instance of the default run.
     pub instance_states_max: usize,
-    /// The generator stops adding optional instances to a column at this number of states.
+    /// The state budget for one column of the coverage matrix (one fault, with either safety or
+    /// liveness). Once the budget is spent, the generator adds only required instances.
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,
@@ -57,11 +58,11 @@ pub struct Declaration {
 }
 
 impl Declaration {
-    /// A model's declaration.
+    /// Parses the features and faults that `entry` declares.
     ///
     /// # Panics
     ///
-    /// If a line is wrong, because the declaration is a part of the program.
+    /// If a line is malformed. The text is compiled into the program, so this is a bug.
     pub fn of(entry: &dyn Entry) -> Self {
         let parsed = Self::parse(entry.features());
         let mut all =
@@ -157,7 +158,7 @@ impl Declaration {
         !self.symmetry.is_empty()
     }
 
-    /// The names that a combination may have.
+    /// Every name that can appear in a combination, including `liveness` and `deep`.
     pub fn names(&self) -> impl Iterator<Item = &'static str> {
         let items = self.features.iter().chain(&self.faults).chain(&self.sizes);
         (items.map(|item| item.name)).chain([Combination::LIVENESS, Combination::DEEP])
@@ -169,7 +170,8 @@ impl Declaration {
         features.chain(combination.fault.map(|at| &self.faults[at]))
     }
 
-    /// The signs that a run must show to exercise the combination.
+    /// Returns the tests that detect the combination's features and fault. A run exercises the
+    /// combination if each test accepts some step of the run.
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)
@@ -234,7 +236,7 @@ impl Declaration {
 }
 
 impl Combination {
-    /// Reads names that are joined by commas.
+    /// Parses a comma-separated list of names, such as `leases,crash,liveness`.
     pub fn parse(declaration: &Declaration, text: &str) -> Result<Self, UsageError> {
         let mut combination = Self::default();
         for name in text
@@ -267,7 +269,7 @@ impl Combination {
         Ok(combination)
     }
 
-    /// The names that [`parse`](Self::parse) reads.
+    /// Lists the names of the combination's parts. This is the inverse of [`parse`](Self::parse).
     pub fn names(self, declaration: &Declaration) -> Vec<&'static str> {
         let items = declaration.items(self).map(|item| item.name);
         let size = (self.size.checked_sub(1)).map(|at| declaration.sizes[at].name);

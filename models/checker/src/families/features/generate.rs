@@ -1,8 +1,10 @@
-//! The generator: it finds the size that each cell needs, and then builds a covering array.
+//! Generates a covering array: a small set of instances that covers the feature matrix. Each *cell*
+//! of the matrix combines one or two features with at most one fault. The generator first finds the
+//! bounds that each cell needs, and then packs the cells into instances.
 //!
-//! Each instance of the array has one fault or none, because a second fault can remove a guarantee
-//! and so hide a bug. Columns are therefore independent, and each is built greedily. The result
-//! depends only on numbers of states, and not on time or threads.
+//! Each instance has at most one fault, because a second fault can void a guarantee and so hide a
+//! bug. The cells of each fault are therefore covered separately, by a greedy algorithm. The result
+//! depends only on state counts, and not on time or threads.
 
 use std::iter::once;
 use std::panic::resume_unwind;
@@ -16,18 +18,19 @@ use super::{Array, Combination, Generated, Matrix};
 use crate::reports::report::{Engine, Outcome};
 use crate::search::Settings;
 
-/// The search for a run with all features of an instance visits at most this many states. The
-/// default run repeats that search, so it must be short.
+/// The state limit when searching for a run that uses all features of an instance. The limit is
+/// low, because every default check of the instance repeats that search.
 const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 
-/// The instance of a required cell may exceed the state limit by this factor, if it has to.
+/// An instance may exceed the state limit by this factor to cover a required combination.
 const REQUIRED_FACTOR: usize = 3;
 
-/// The search for an extra feature that a cell needs gives up after this many oversized instances.
+/// The number of oversized candidates that `Column::smallest` tolerates. It gives up at the next.
 const TOO_LARGE_MAX: usize = 1;
 
-/// Extends `matrix.array`. Existing instances stay, and new instances get the next numbers. The
-/// cells that the array leaves to `--deep` are not tried again.
+/// Adds instances to the covering array of `matrix`, and returns the result. Existing instances
+/// keep their names, and new ones continue the numbering. Combinations that the array already lists
+/// as too large are not tried again.
 ///
 /// # Errors
 ///
@@ -75,8 +78,8 @@ pub fn generate(
     Ok(array)
 }
 
-/// Whether the default run must cover a cell: each feature with each fault, and each pair of
-/// features without a fault.
+/// Whether the combination `cell` must be checked by default. Single features are required with
+/// every fault. Pairs of features are required only for safety, and without a fault.
 pub fn is_required(cell: Combination) -> bool {
     cell.features().count() == 1 || cell.fault.is_none() && !cell.is_live
 }
@@ -94,7 +97,7 @@ fn with_fault(
         },
         log,
     };
-    // An instance that checks liveness may also cover safety cells, so liveness comes first.
+    // Handle liveness first, because its instances may also cover the same features for safety.
     for is_live in [true, false] {
         let mut cells = matrix.column(fault, is_live);
         cells.retain(|cell| column.find_size(*cell));
@@ -103,7 +106,7 @@ fn with_fault(
     Ok(column.array)
 }
 
-/// The result of searching a candidate for the array.
+/// The result of model-checking a candidate instance.
 enum Trial {
     /// The candidate is within the limit, and has this many states.
     Fits(usize),
@@ -126,8 +129,8 @@ impl Column<'_> {
         }
     }
 
-    /// Records the smallest size at which a cell's features occur together. Returns whether the
-    /// cell has an instance.
+    /// Finds and records the smallest instance size at which one run uses all features of `cell`.
+    /// Returns `false` if no such size is found, or if `cell` has no valid instance.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -158,7 +161,8 @@ impl Column<'_> {
         true
     }
 
-    /// Adds instances until the required cells are covered and the column's state budget is spent.
+    /// Adds instances that cover the feature combinations in `cells`. Once the state budget is
+    /// spent, only required combinations get a new instance.
     fn cover(&mut self, mut cells: Vec<Combination>) -> Result<(), String> {
         let declaration = self.given.declaration;
         let mut states = 0;
@@ -202,8 +206,9 @@ impl Column<'_> {
         }
     }
 
-    /// The smallest instance that covers a cell, with its number of states. The cell may need one
-    /// more feature, for example a third process.
+    /// Returns the smallest instance that covers the combination `cell`, and its state count. If a
+    /// required combination is unsuitable by itself, this tries adding one more feature, such as a
+    /// third process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR
@@ -227,15 +232,17 @@ impl Column<'_> {
         Ok(None)
     }
 
-    /// Adds features to an instance while it stays within the limit. The feature that covers the
-    /// most open cells is tried first, and a required cell counts for several.
+    /// Greedily adds features to the instance `row` while it stays within the state limit. `open`
+    /// lists the combinations that are still uncovered. The feature that covers most of them is
+    /// tried first, and required combinations have extra weight.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),
         open: &[Combination],
     ) -> Result<(Combination, usize), String> {
         let limit = self.given.declaration.instance_states_max;
-        // A large instance grows only for required cells.
+        // If the instance already exceeds the normal limit, add a feature only when it covers a
+        // required combination.
         let (limit, optional_gain) = match states > limit {
             true => (REQUIRED_FACTOR * limit, 0),
             false => (limit, 1),

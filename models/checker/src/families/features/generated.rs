@@ -19,7 +19,7 @@ pub const TOGETHER: &str = "the features and the fault occur together in one run
 /// The state limit of the search for a run in which the features occur together.
 pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
 
-/// The instance of a combination.
+/// An instance that is generated from a combination of features.
 pub(crate) struct Generated {
     pub name: &'static str,
     pub summary: &'static str,
@@ -42,7 +42,8 @@ impl Generated {
         Self::built(declaration, combination, |flags| entry.model_with(flags))
     }
 
-    /// Like [`Generated::new`], with the result of `build` for the instance's flags.
+    /// Like [`Generated::new`], but calls `build` on the instance's flags instead of building the
+    /// model.
     fn built<T>(
         declaration: &Declaration,
         combination: Combination,
@@ -60,18 +61,19 @@ impl Generated {
             };
             Ok((generated, model))
         };
-        // Symmetry reduction skips liveness.
+        // Try symmetry reduction only for safety, because it would skip the liveness properties.
         match declaration.has_symmetry() && !combination.is_live {
             true => with(true).or_else(|_: UsageError| with(false)),
             false => with(false),
         }
     }
 
-    /// The generated instances of the default run. `parameters` parses and validates flags.
+    /// Lists the generated instances that are checked by default. The callback `parameters` parses
+    /// and validates each instance's flags.
     ///
     /// # Panics
     ///
-    /// If an instance is invalid, because the array is a part of the program.
+    /// If an instance is invalid. The list is compiled into the program, so this is a bug.
     pub fn by_default(
         entry: &dyn Entry,
         parameters: &mut dyn FnMut(&str) -> Result<Value, UsageError>,
@@ -93,8 +95,8 @@ impl Generated {
         rows.collect()
     }
 
-    /// The instance with this name: a row of the array, or names joined by commas. `None` if the
-    /// name is neither.
+    /// Looks up a generated instance. `name` is either a listed name such as `mix-3`, or a
+    /// comma-separated list of features. Returns `None` if it is neither.
     ///
     /// # Errors
     ///
@@ -123,9 +125,9 @@ impl Generated {
         })
     }
 
-    /// The model's guarantees: the properties that are expected to hold. Liveness properties count
-    /// only if `is_live` is set. Examples and expected violations are left out, because a model
-    /// states them for instances that are large enough to have them.
+    /// Returns the safety properties that are expected to hold, and also the liveness properties if
+    /// `is_live` is set. Reachability properties and expected violations are left out, because a
+    /// generated instance may be too small to contain their witnesses.
     fn guarantees(&self, model: &dyn AnyModel) -> Vec<ShownClaim> {
         let mut claims = model.exhibit(None).claims();
         claims.retain(|claim| {
@@ -140,7 +142,8 @@ impl Generated {
         self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
     }
 
-    /// Checks the guarantees, and then [`TOGETHER`].
+    /// Checks the properties that are expected to hold. Then checks that some run uses all of the
+    /// instance's features and its fault ([`TOGETHER`]).
     pub fn check(
         &self,
         model: &dyn AnyModel,
@@ -180,9 +183,11 @@ impl Generated {
         let mut settings = settings.clone();
         settings.properties = settings.properties.or(Some(&names));
         let mut report = model.report(named, engine, &settings);
-        // A liveness property whose trigger never occurs says nothing about this combination.
+        // Drop vacuous verdicts. A liveness property whose trigger never occurs says nothing about
+        // this combination.
         report.check.properties.retain(|property| !property.vacuous);
-        // Symmetry skips only liveness properties, which this combination does not request.
+        // Symmetry reduction reports the liveness properties as unchecked. Clear that list, because
+        // this instance checks only safety.
         if engine == Engine::Quorate && !self.is_live {
             report.check.unchecked.clear();
         }
@@ -201,11 +206,11 @@ pub(super) fn is_liveness(kind: &str) -> bool {
     .contains(&kind)
 }
 
-/// A model's declaration and its array.
+/// Parses a model's feature declaration and its list of generated instances.
 ///
 /// # Panics
 ///
-/// If a line of either text is malformed, because both texts are a part of the program.
+/// If a line is malformed. Both texts are compiled into the program, so this is a bug.
 pub(crate) fn declared(entry: &dyn Entry) -> (Declaration, Array) {
     let declaration = Declaration::of(entry);
     let array = Array::parse(&declaration, entry.combinations());

@@ -1,4 +1,5 @@
-//! The matrix crosses each feature and pair of features with each fault, for safety and liveness.
+//! The coverage matrix of a model. It has a row for each feature and each pair of features. Each
+//! fault has two columns, one for safety and one for liveness.
 
 use std::collections::HashSet;
 
@@ -12,17 +13,18 @@ const NO_LIVENESS: &str = "the model guarantees no liveness property under these
 const APART: &str = "they cannot occur together: no run has them all, at any declared size";
 const NOT_FOUND: &str = "the search gave up before it found a run in which they all occur";
 
-/// The run that checks a cell.
+/// Says when a cell of the coverage matrix (a combination of features) is checked.
 pub enum Coverage {
-    /// The named instance of the default run checks the cell, and so does `--deep`.
+    /// The instance with this name checks the cell by default. `--deep` checks the cell too.
     Default(&'static str),
     /// Only `--deep` checks the cell.
     Deep,
-    /// No run checks the cell, for the given reason.
+    /// The cell is never checked. The string gives the reason.
     Empty(String),
 }
 
-/// A model's matrix. A cell is a [`Combination`] of one or two features.
+/// A model's coverage matrix. Each cell is a [`Combination`] of one or two features with at most
+/// one fault.
 pub struct Matrix<'a> {
     pub entry: &'a dyn Entry,
     pub declaration: &'a Declaration,
@@ -35,7 +37,8 @@ impl Matrix<'_> {
         std::iter::once(None).chain((0..self.declaration.faults.len()).map(Some))
     }
 
-    /// The cells with this fault and kind of property: single features, and then pairs.
+    /// Lists one column of the matrix: every single feature and then every pair of features, each
+    /// combined with `fault` and `is_live`.
     pub fn column(&self, fault: Option<usize>, is_live: bool) -> Vec<Combination> {
         let mut none = Combination::default();
         (none.fault, none.is_live) = (fault, is_live);
@@ -45,7 +48,8 @@ impl Matrix<'_> {
         (singles.chain(pairs.map(|[one, other]| none.with(one).with(other)))).collect()
     }
 
-    /// The instance of a combination at the size that it needs, or the reason why it has none.
+    /// Builds the instance for `combination`, with bounds large enough for its features to occur in
+    /// one run. The error explains why the combination has no instance.
     pub fn instance(
         &self,
         combination: Combination,
@@ -62,7 +66,7 @@ impl Matrix<'_> {
         }
     }
 
-    /// [`instance`](Self::instance) with the bounds of `--deep`.
+    /// Like [`instance`](Self::instance), but uses the larger bounds of `--deep`.
     pub fn deep_instance(
         &self,
         mut cell: Combination,
@@ -71,8 +75,9 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// The first instance of the default run that covers a cell. An instance with liveness covers
-    /// safety too, unless the declaration has `liveness` flags.
+    /// Returns the name of the first default instance that covers the combination `cell`. An
+    /// instance that checks liveness also counts for safety, unless the model adds assumptions
+    /// (`liveness` flags) to such instances.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -89,10 +94,11 @@ impl Matrix<'_> {
         }
     }
 
-    /// The names of the instances of `--deep`. Cells with the same flags share an instance.
+    /// Names the instances that `--deep` checks. Combinations with equal flags share an instance.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Pairs and liveness come first, because they cover single features and safety.
+        // Of several combinations with equal flags, only the first is kept. Visit pairs before
+        // single features and liveness before safety, so that the stronger check is kept.
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

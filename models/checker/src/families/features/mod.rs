@@ -26,7 +26,8 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// The cells that the default run must cover, but that the model's array does not mention.
+/// Lists the feature combinations that must be checked by default but have no generated instance.
+/// Combinations that are recorded as too large are left out.
 pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
     let (declaration, array) = &declared(entry);
     let matrix = Matrix {
@@ -48,8 +49,8 @@ pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
         .collect()
 }
 
-/// The features that a written default instance enables, but that no run exercises in a search of
-/// `states_max` states. Each feature is paired with the name of its instance.
+/// Finds features that an instance enables but never uses, and returns `(instance, feature)` pairs.
+/// Only the non-generated default instances are searched, each up to `states_max` states.
 pub fn unexercised(entry: &dyn Entry, states_max: usize) -> Vec<(&'static str, &'static str)> {
     let (declaration, array) = &declared(entry);
     let is_written = |name| array.rows.iter().all(|row| row.name != name);

@@ -42,7 +42,7 @@ impl Model for Steps {
             (self.blue, "blue"),
             (self.crashes, "crash"),
         ];
-        // Each state has red or blue available, but no run has both.
+        // Red and blue exclude each other: a run can use either one, but never both.
         let is_enabled = |name| match name {
             "red" => !run.contains(&"blue"),
             "blue" => !run.contains(&"red"),

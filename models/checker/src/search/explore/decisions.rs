@@ -17,7 +17,7 @@ use crate::search::visited::Number;
 /// An interrupted search with more states than this skips liveness, so that it ends quickly.
 const INTERRUPTED_STATES_MAX: usize = 50_000;
 
-/// The results of a search, with states identified by number.
+/// The raw results of a search. They refer to states by index, and contain no model types.
 pub(super) struct Searched {
     pub explored: Explored,
     pub end: End,
@@ -26,7 +26,8 @@ pub(super) struct Searched {
     pub memory: Memory,
 }
 
-/// The result for a liveness property, over all its cases.
+/// The result for a liveness property. A *leads to* is checked once per case (for example, per
+/// process), and this combines the results.
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,
@@ -38,11 +39,12 @@ pub(super) struct Decision {
     pub is_vacuous: bool,
 }
 
-/// The index of a liveness property, and the index of one of its cases.
+/// A property's index, and a case index within the property (for example, one per process).
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the findings for a property's cases, in order. An unchecked case sets `is_open`.
+    /// Combines the findings for one property. A `None` stands for a check that was skipped, and
+    /// sets `is_open`.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,
@@ -81,13 +83,14 @@ impl Decision {
 }
 
 impl Search<'_> {
-    /// Ends a search: no state can be visited afterwards.
+    /// Decides the liveness properties and collects the results. This may compact the visited
+    /// table, so no state can be inserted afterwards.
     pub(super) fn decide(&self, explored: Explored, end: End) -> Searched {
         let table = self.visited.bytes_peak();
         let (places, steps) = explored.graph.bytes();
         let planes: usize = explored.planes.iter().map(BitSet::bytes).sum();
         let kept = explored.parents.bytes() + places + planes;
-        // Packing the table frees memory for the liveness check.
+        // If liveness will be checked, first compact the visited table to free memory.
         let is_skipped = end == End::Interrupted && explored.parents.len() > INTERRUPTED_STATES_MAX;
         let packed = match self.planes.is_empty() || is_skipped {
             true => table,
@@ -112,8 +115,8 @@ impl Search<'_> {
         }
     }
 
-    /// Decides all liveness properties in parallel. Each thread takes one case at a time. Also
-    /// returns the peak memory use in bytes.
+    /// Decides all liveness properties in parallel, with one `(property, case)` pair as the unit of
+    /// work. Returns the findings and the peak memory use in bytes.
     fn decide_all(&self, explored: &Explored, end: End) -> (HashMap<Case, Finding>, usize) {
         let classes = self.classes.settled(&self.strengths);
         let space = Space {
@@ -153,7 +156,8 @@ impl Search<'_> {
         )
     }
 
-    /// One case of a liveness property, or `None` if `stop_at` names another property.
+    /// Collects the goal, trigger and bound states for one case of a liveness property. Returns
+    /// `None` if these sets were not recorded, because `stop_at` names another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

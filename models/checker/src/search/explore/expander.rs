@@ -13,11 +13,12 @@ use crate::search::graph::{OUTSIDE, Step};
 use crate::search::stepper::{Fingerprint, Stepper, Successor, Successors};
 use crate::search::visited::{Level, Number, Visitor};
 
-/// How many states are expanded before their successors are looked up, so that prefetching has
-/// time to work. The table can grow only between batches.
+/// The number of states to expand before looking up their successors in the visited table. The
+/// delay gives prefetching time to work. Other threads must wait for the end of the batch before
+/// they can grow the table.
 const BATCH: usize = 8;
 
-/// A model under search.
+/// Expands a model's states level by level, and owns the frontier.
 pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     model: &'a M,
@@ -28,14 +29,15 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     next: Frontier<S::Word>,
 }
 
-/// States that wait to be expanded, with the numbers that they got when they were generated.
+/// A group of states that await expansion. `words` stores the states back to back, and `numbers`
+/// has their provisional ids from the visited table.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,
 }
 
-/// The states of a level, by the worker that generated them. A worker takes its own newest states
-/// first, because they are in its cache.
+/// The states of one breadth-first level, in one queue per worker. A worker takes its own newest
+/// states first, because they are still in its CPU cache.
 struct Frontier<W>(Vec<Mutex<VecDeque<Chunk<W>>>>);
 
 impl<W> Frontier<W> {
@@ -74,9 +76,9 @@ struct Worker<'a, M: Model, S: Stepper<M>> {
     /// The new states for the next frontier.
     next: VecDeque<Chunk<S::Word>>,
     part: Part,
-    /// New states that the search has not counted yet.
+    /// The number of new states that have not yet been added to the search's total.
     unique: usize,
-    /// A buffer for the indexes of planes or properties.
+    /// A scratch buffer for the indexes that `Stepper::mark` and `Stepper::keep` produce.
     indexes: Vec<usize>,
 }
 
@@ -200,7 +202,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             self.successors.list.clear();
             let mut visitor = search.visited.visitor();
             for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
-                // Of the states that panic, the one with the lowest number is reported.
+                // If the model has panicked, skip the states with higher numbers. Only the panic in
+                // the lowest-numbered state is reported.
                 if number <= search.caught_at.load(Ordering::Relaxed) {
                     let begin = self.successors.list.len();
                     let is_complete = self.generate(state(at), number);
@@ -225,7 +228,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
     }
 
-    /// Marks a state's planes and generates its successors. Returns `false` if the model panicked.
+    /// Records which liveness sets (goal, trigger, bound) contain `state`, and generates its
+    /// successors. Returns `false` if the model panicked.
     fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
         let search = self.search;
         self.successors.begun = 0;
@@ -279,7 +283,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         }
     }
 
-    /// Visits a successor, and returns its number.
+    /// Inserts a successor into the visited table, and returns its id there. Returns `OUTSIDE` if
+    /// the successor is outside the model's boundary.
     #[inline]
     fn visit(
         &mut self,

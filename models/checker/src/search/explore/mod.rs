@@ -1,7 +1,7 @@
 //! Searches breadth-first, and expands each level in parallel.
 //!
-//! [`Search`] knows states by their fingerprints and numbers only, so its threads, tables and
-//! decisions are compiled once. [`Expander`] and [`Replay`] are compiled for each type of model.
+//! [`Search`] refers to states only by fingerprint and index. It is therefore not generic, and is
+//! compiled once. Only [`Expander`] and [`Replay`] are compiled for each model type.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -73,7 +73,7 @@ where
     replay.exploration(searched)
 }
 
-/// Ends the reporting of progress, also when the search panics.
+/// A guard that stops the progress thread when dropped, even if the search panics.
 struct Over<'a>(&'a (Mutex<bool>, Condvar));
 
 impl Drop for Over<'_> {
@@ -85,8 +85,8 @@ impl Drop for Over<'_> {
     }
 }
 
-/// The location of a property's witness: a state, or a step from a state. Witnesses are ordered by
-/// length and then by number and fingerprint, so that the choice does not depend on threads.
+/// The state or step at which a property's witness ends. If a level has several witnesses, the
+/// search keeps the smallest by `Ord`, so that the choice does not depend on thread timing.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Witness {
     State(Fingerprint),
@@ -96,13 +96,14 @@ enum Witness {
 /// A property without its predicates.
 struct ClaimOutline {
     name: &'static str,
-    /// `None` for a state or step property.
+    /// The kind of liveness property, or `None` for a state or step property.
     temporal: Option<Temporal>,
     cases: usize,
     has_bound: bool,
     /// Whether the search stops when the property has a witness.
     ends_search: bool,
-    /// Whether the property is expected to hold. `None` if a witness is not a violation.
+    /// Whether the property is expected to hold. `None` for a reachability property, because its
+    /// witness is not a violation.
     refutes: Option<bool>,
 }
 
@@ -140,8 +141,8 @@ impl ClaimOutline {
     }
 }
 
-/// The sets of states that the liveness properties need. If `stop_at` is given, only that property
-/// gets its sets.
+/// Lists the sets of states (goal, trigger, bound) that the search must record to decide liveness.
+/// If `stop_at` names a property, only the sets for that property are listed.
 fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
     for (index, claim) in claims.iter().enumerate() {
@@ -204,7 +205,8 @@ struct Search<'a> {
     visited: Visited,
     classes: Classes,
     witnesses: Vec<Mutex<Option<Witness>>>,
-    /// For each property, whether an earlier level had a witness. Later witnesses would be longer.
+    /// For each property, whether an earlier level had a witness. Such a property is not checked
+    /// again, because later witnesses would be longer.
     found: Vec<AtomicBool>,
     unique: AtomicUsize,
     generated: AtomicUsize,
@@ -215,12 +217,13 @@ struct Search<'a> {
     stopped: OnceLock<End>,
     /// The model's first panic. Within a level, the state with the lowest number is chosen.
     caught: Mutex<Option<Caught>>,
-    /// The number of the state in `caught`.
+    /// The id of the state in which `caught` occurred, or `Number::MAX` if there was no panic.
     caught_at: AtomicU32,
     monitor: Monitor<'a>,
 }
 
-/// An additional worker thread. It lasts for the whole search, and so keeps its allocator cache.
+/// The channels to a helper thread. The thread lives for the whole search, so that it keeps its
+/// allocator cache between levels.
 struct Other {
     task: Sender<Arc<Level>>,
     reports: Receiver<std::thread::Result<Part>>,
@@ -231,7 +234,7 @@ struct Other {
 struct Part {
     /// The steps of the states that the worker has expanded.
     expansion: Expansion,
-    /// Pairs of a plane's index and an expanded state in that plane.
+    /// Each pair `(i, state)` says that `state` belongs to the set `Search::planes[i]`.
     marks: Vec<(u32, Number)>,
 }
 
@@ -240,12 +243,12 @@ struct Part {
 struct Explored {
     /// How many initial states were generated.
     initial: usize,
-    /// The number of the first state of each level.
+    /// The index of the first state of each breadth-first level.
     levels: Vec<usize>,
     parents: Segmented<Number>,
     graph: Graph,
     planes: Vec<BitSet>,
-    /// Whether [`Growth`] has stopped the search.
+    /// Whether the search stopped because the state space looks infinite. See [`Growth`].
     grows: bool,
 }
 
@@ -379,7 +382,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Numbers the new states of a level, and keeps the steps that lead to them.
+    /// Finishes a breadth-first level by giving its new states their final ids. If liveness is
+    /// checked, this also adds the workers' recorded steps to the graph.
     fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
         let first = explored.parents.len();
         explored.levels.push(first);
@@ -421,13 +425,14 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// Whether every property has a witness. A witness is real even if a symmetry is wrong.
+    /// Whether every property has a witness. The symmetry check is exempt, because witnesses are
+    /// real runs even if the declared symmetry is wrong.
     fn is_decided(&self) -> bool {
         let mut found = self.claims.iter().zip(&self.found);
         found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
     }
 
-    /// The indexes of the properties of states and steps that have no witness on an earlier level.
+    /// Returns the indexes of the non-liveness properties that still have no witness.
     fn open_properties(&self) -> Vec<usize> {
         let is_open = |index: &usize| {
             self.claims[*index].temporal.is_none() && !self.found[*index].load(Ordering::Relaxed)
@@ -439,7 +444,8 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Records a panic, unless one is known for a lower-numbered state or an earlier action.
+    /// Records a panic of the model. Of several panics, the one in the lowest-numbered state is
+    /// kept, and ties go to the earlier action.
     fn caught_in(&self, place: Place, message: String) {
         let rank = |place| match place {
             Place::Initial(_) => (0, 0),

@@ -47,14 +47,15 @@ pub(super) struct Replay<'a, M: Model> {
     pub properties: &'a [Property<M>],
     pub fairness: &'a [Fairness<M>],
     pub fingerprint: &'a dyn Fn(&M::State) -> Fingerprint,
-    /// If this is given, a replay that fails becomes a verdict instead of a panic.
+    /// Used to locate a nondeterministic step when a replay fails, so that the failure can be
+    /// reported as a verdict. If this is `None`, a failed replay panics.
     pub successors: Option<SearchedSuccessors<'a, M>>,
     /// See [`crate::Settings::decides_within_boundary`].
     pub decides_within_boundary: bool,
 }
 
 impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
-    /// The results of the search, with the model's states and actions.
+    /// Builds the final verdicts, and replays each witness to recover its states and actions.
     pub(super) fn exploration(&self, searched: Searched) -> Exploration<M> {
         let Searched {
             explored,
@@ -111,7 +112,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Whether a property of all states or all steps is vacuous, because the model has none.
+    /// Whether a safety property is vacuous: an *always* in a model without states, or an *every
+    /// step* in a model without steps.
     fn is_about_nothing(&self, property: &Property<M>, explored: &Explored) -> bool {
         match property.condition {
             Condition::Always(_) => explored.parents.len() == 0,
@@ -168,8 +170,9 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         })
     }
 
-    /// Leaves all properties undecided, and adds a verdict whose run ends with a step that has
-    /// several results.
+    /// Builds the verdicts after a replay has diverged from the search. All properties become
+    /// undecided. An extra verdict reports the nondeterminism, with a run that ends in the
+    /// nondeterministic step.
     ///
     /// # Panics
     ///
@@ -207,7 +210,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         undecided.chain([violated]).collect()
     }
 
-    /// Turns numbers back into a run by stepping the model along them.
+    /// Rebuilds the run to `witness`. The search stores only state ids, so the model is executed
+    /// again along the recorded path.
     fn replay(&self, explored: &Explored, property: &Property<M>, witness: Witness) -> Replayed<M> {
         let (state, step_to) = match witness {
             Witness::State(fingerprint) => (
@@ -227,7 +231,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // A stepper reports a stuttering witness only if it judges stuttering steps.
+            // The witness may also be an action without a next state, because some steppers check
+            // step properties on such actions as stuttering steps.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;
@@ -269,7 +274,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         Ok(run)
     }
 
-    /// Rebuilds the run through the states whose numbers are in `way`.
+    /// Rebuilds a run from `way`, a path of state ids that begins at an initial state.
     fn follow_way(&self, way: &[Number]) -> Replayed<M> {
         let (&first, rest) = way.split_first().expect("a way has a state");
         let initial = self.model.init_states().into_iter();
@@ -297,7 +302,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 }
 
-/// The numbers of the states on a shortest run to `state`.
+/// Returns the state ids along a shortest path from an initial state to `state`.
 fn way_to(state: Number, explored: &Explored) -> Vec<Number> {
     let mut way = vec![state];
     let mut at = state;

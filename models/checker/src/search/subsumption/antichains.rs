@@ -1,11 +1,13 @@
-//! Stores the maximal states of each tuple, and the tree of all states that were ever kept.
+//! Stores the states of a search with subsumption, grouped by *tuple* (a state without its
+//! messages). Each group keeps only the states whose message sets are maximal under inclusion.
+//! Parent links are kept even for subsumed states, so that runs can be rebuilt.
 
 use hashbrown::HashTable;
 use smallvec::SmallVec;
 
 type Id = u32;
 
-/// The hash of a tuple.
+/// The hash of a *tuple*: a state without its messages.
 pub type Key = [u64; 2];
 
 type Bits = [u64; 2];
@@ -13,9 +15,9 @@ type Bits = [u64; 2];
 /// A summary of a set of messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Summary {
-    /// Each message sets one of 128 bits, so a subset of the messages sets a subset of the bits.
+    /// A Bloom filter with one bit per message. A subset of the messages sets a subset of the bits.
     pub bits: Bits,
-    /// A hash of the set, for a search that replays its runs by hashes.
+    /// A hash of the set. Some searches use it to recognise the state when they replay a run.
     pub hash: u64,
 }
 
@@ -36,7 +38,8 @@ pub trait MessageSets {
     /// Whether `selected` is a superset of `other`.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// Unites `_set` with the first mergeable set in `_others`. Only a merging search calls this.
+    /// Returns the union of `_set` and the first set in `_others` that can be merged with it. This
+    /// is called only by a search that merges message sets.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -46,34 +49,36 @@ pub trait MessageSets {
     }
 }
 
-/// The number of a state, in the order of insertion.
+/// The id of a state. Ids are assigned in insertion order.
 pub type Number = u32;
 
 /// The parent of an initial state.
 pub const NO_PARENT: Number = Number::MAX;
 
-/// A new state that was not subsumed by any kept state at the start of its batch.
+/// A newly generated state that awaits insertion. No stored state subsumed it when the current
+/// batch of expansions began.
 #[derive(Debug)]
 pub struct Candidate {
-    /// The state that was expanded.
+    /// The state whose expansion generated this one.
     pub parent: Number,
-    /// The canonical tuple.
+    /// The state without its messages, in canonical form under symmetry.
     pub tuple: SmallVec<[Id; 16]>,
     /// The hash of `tuple`.
     pub key: Key,
-    /// A measure that mostly grows along a run.
+    /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The distinct images of the message set under the permutations that make the tuple canonical.
+    /// The state's message set, with processes renamed to match `tuple`. Several permutations can
+    /// give the same canonical `tuple`, so there is one entry for each distinct renamed set.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
-/// A state that was kept at some time.
+/// A state's entry in the search tree. The entry remains even after the state is subsumed.
 #[derive(Clone, Copy, Debug)]
 pub struct Node {
     parent: Number,
     depth: u32,
     is_maximal: bool,
-    /// The hash of the state's tuple.
+    /// The hash of the state without its messages.
     pub key: Key,
     /// The hash of the state's messages.
     pub hash: u64,
@@ -83,7 +88,8 @@ pub struct Node {
 struct Maximal {
     bits: Bits,
     number: Number,
-    /// The tuple, and then the messages.
+    /// The ids that encode the state. The first `Antichains::width` ids describe everything except
+    /// the messages, and the rest are the messages.
     words: Box<[Id]>,
 }
 
@@ -93,33 +99,34 @@ struct Antichain {
     states: SmallVec<[Maximal; 1]>,
 }
 
-/// The kept states of a search.
+/// The visited set of a search with subsumption. Among states that differ only in their messages,
+/// it keeps those with maximal message sets.
 #[derive(Debug, Default)]
 pub struct Antichains {
     table: HashTable<Antichain>,
     nodes: Vec<Node>,
-    /// The number of words in a tuple.
+    /// The number of ids in a tuple (a state without its messages).
     width: usize,
     states: usize,
 }
 
 impl Antichains {
-    /// The number of distinct tuples.
+    /// The number of distinct states when messages are ignored.
     pub fn tuples(&self) -> usize {
         self.table.len()
     }
 
-    /// The number of maximal states.
+    /// The number of stored states that no other state subsumes.
     pub fn states(&self) -> usize {
         self.states
     }
 
-    /// The number of the next state that is kept.
+    /// The id that the next inserted state will get.
     pub fn next_number(&self) -> Number {
         self.nodes.len() as Number
     }
 
-    /// Whether some kept state has the tuple whose hash is `key`.
+    /// Whether some stored state, ignoring its messages, hashes to `key`.
     pub fn has(&self, key: Key) -> bool {
         !self.of(key).is_empty()
     }
@@ -129,7 +136,7 @@ impl Antichains {
         self.nodes[number as usize].parent
     }
 
-    /// Whether no later state subsumes state `number`.
+    /// Whether state `number` is still maximal, which means that no later state has subsumed it.
     pub fn is_maximal(&self, number: Number) -> bool {
         self.nodes[number as usize].is_maximal
     }
@@ -154,14 +161,16 @@ impl Antichains {
         antichain.map_or(&[], |antichain| &antichain.states)
     }
 
-    /// The tuple and the messages of a maximal state.
+    /// Returns state `number` in two parts: the ids of everything except its messages, and the ids
+    /// of its messages. Panics if the state has been subsumed.
     pub fn state(&self, number: Number) -> (&[Id], &[Id]) {
         let mut states = self.of(self.nodes[number as usize].key).iter();
         let state = states.find(|state| state.number == number);
         (state.expect("the state is maximal").words).split_at(self.width)
     }
 
-    /// Whether some maximal state with the tuple hash `key` has all of `messages`.
+    /// Whether a stored state subsumes the given one: it has the same `key`, and a superset of
+    /// `messages`.
     #[inline]
     pub fn subsumes(
         &self,

@@ -3,8 +3,9 @@
 use std::panic::resume_unwind;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The result of `work` for each chunk of `size` items, in order. Each thread has one of the
-/// workers, and takes its chunks in order.
+/// Splits `items` into chunks of `size`, runs `work` on them in parallel, and returns the results
+/// in order. Each thread uses one element of `workers` as its state, and processes its chunks in
+/// ascending order.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

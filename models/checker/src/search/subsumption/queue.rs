@@ -1,25 +1,27 @@
-//! Decides the order in which kept states are expanded.
+//! Decides the order in which a search with subsumption expands its states.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::antichains::{Antichains, Number};
 
-/// The batch size is the number of expanded states divided by this. A larger batch would expand
-/// states that are about to be subsumed.
+/// A batch has `1 / BATCH_DIVISOR` as many states as have been expanded so far. A larger batch
+/// would waste work on states that are about to be subsumed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 
-/// One state in this many is chosen by depth. A buggy protocol can have infinitely many states with
-/// little progress, and they must not keep the search from finding a violation.
+/// The queue normally picks the state in which the protocol has made the least progress. Once in
+/// this many picks, it takes the shallowest state instead. A buggy protocol can have infinitely
+/// many low-progress states, which would otherwise keep the search from reaching a violation.
 const BY_DEPTH_EVERY: usize = 32;
-/// Beyond this depth, the space is probably infinite, so every state is chosen by depth.
+/// Beyond this depth, the state space is probably infinite, so the queue turns breadth-first.
 const DEPTH_MAX: u32 = 256;
 
 /// The states that wait for their expansion.
 #[derive(Debug, Default)]
 pub struct Queue {
-    /// The least progress comes first, then the most messages, and then the oldest state.
+    /// Yields the state with the least protocol progress. Ties go to the state with the most
+    /// messages, and then to the oldest.
     by_progress: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     by_depth: BinaryHeap<Reverse<(u32, Number)>>,
     /// Whether each state was expanded.
@@ -34,7 +36,7 @@ impl Queue {
         self.by_progress.len()
     }
 
-    /// Adds the newest state. `messages` is the size of its message set.
+    /// Enqueues the state that was last inserted into `kept`. `messages` is its number of messages.
     pub fn push(&mut self, number: Number, progress: u32, messages: u32, kept: &Antichains) {
         (self.by_progress).push((Reverse(progress), messages, Reverse(number)));
         self.by_depth.push(Reverse((kept.depth(number), number)));
@@ -42,12 +44,13 @@ impl Queue {
         self.is_too_deep |= kept.depth(number) > DEPTH_MAX;
     }
 
-    /// The next maximal states to expand; none if the search is complete.
+    /// Removes and returns the next states to expand, and skips any that have been subsumed. The
+    /// batch is empty when the search is complete.
     pub fn batch(&mut self, kept: &Antichains) -> Vec<Number> {
         let size = (self.taken / BATCH_DIVISOR).clamp(1, BATCH_MAX);
         let mut batch = Vec::with_capacity(size);
         while batch.len() < size {
-            // Each waiting state is in both heaps.
+            // Each waiting state is in both heaps, so the queue is empty once either heap is.
             let next = match self.is_too_deep || self.taken.is_multiple_of(BY_DEPTH_EVERY) {
                 true => self.by_depth.pop().map(|Reverse((_, number))| number),
                 false => self.by_progress.pop().map(|(.., Reverse(number))| number),

@@ -1,18 +1,23 @@
 //! Tests a sufficient condition for the network to drain after stabilisation.
 //!
-//! An endless run of deliveries eventually keeps each process in one component of its own graph of
-//! deliveries. It then has an endless chain of messages that cause each other within those
-//! components. The test looks for such a cycle in each tuple, because the messages of all tuples
-//! together have false cycles. A message that no such cycle causes arrives only finitely often, so
-//! the test omits that message and tries again, with smaller components. A process stays in only
-//! one of these components, so the test considers each separately.
+//! Each process has a graph whose nodes are its local states and whose edges are deliveries. If
+//! deliveries go on forever, each process eventually stays in one strongly connected component
+//! (SCC) of its graph. Some messages must then cause each other in a cycle within those SCCs.
+//!
+//! The test looks for such a cycle separately for each reachable combination of local states.
+//! Pooling the messages of all combinations would give spurious cycles.
+//!
+//! A message can arrive infinitely often only if a cycle causes it. The test therefore removes all
+//! other messages and repeats. The removal may split an SCC. A process can stay in only one of the
+//! pieces, so the test tries each piece separately.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
 use super::tarjan::components;
 
-/// A step of a process that needs no timeout. Each message has a number of its own.
+/// A step that a process takes in response to a message, without a timeout. States and messages are
+/// identified by unique ids.
 #[derive(Clone, Debug)]
 pub struct Reaction {
     /// The states of the process before and after the step.
@@ -23,18 +28,19 @@ pub struct Reaction {
     pub sent: Vec<usize>,
 }
 
-/// Detects messages that cause each other while each process stays in one component.
+/// Detects messages that may keep causing each other forever. It works on the strongly connected
+/// components (SCCs) of each process's local state graph.
 #[derive(Debug)]
 pub struct Cascades {
-    /// The component of each process state.
+    /// The SCC of each local state.
     component: Vec<usize>,
-    /// The reactions within each component.
+    /// For each SCC, the reactions that start and end in it.
     inner: Vec<Vec<Reaction>>,
-    /// The tuples of components that have passed the test.
+    /// Caches the combinations of SCCs in which the network is known to drain.
     passed: HashSet<Vec<usize>>,
 }
 
-/// The number of the component of each node, for a graph with these edges.
+/// Maps each node of the graph given by `edges` to the id of its strongly connected component.
 fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize> {
     let (mut indexes, mut nodes) = (HashMap::default(), Vec::new());
     let mut successors: Vec<Vec<usize>> = Vec::new();
@@ -55,7 +61,8 @@ fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize
     members.collect()
 }
 
-/// A message that may cause itself forever, given the reactions of each process.
+/// Looks for a message that may recur forever, because delivering it leads to its being sent again.
+/// `processes` lists the reactions of each process.
 fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     loop {
         let causes = (processes.iter().flatten())
@@ -93,7 +100,7 @@ fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     }
 }
 
-/// Groups the reactions of one process by the component in which they start.
+/// Groups one process's reactions by the strongly connected component of their source state.
 fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
     let component = component_of(reactions.iter().map(|it| it.states));
     let mut groups = vec![Vec::new(); component.len()];
@@ -105,7 +112,8 @@ fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
 }
 
 impl Cascades {
-    /// `reactions` must have every delivery that is possible in a reachable state.
+    /// Builds the detector for `states` local states. For the test to be sound, `reactions` must
+    /// include every delivery that is possible in a reachable state.
     pub fn new(states: usize, reactions: &[Reaction]) -> Self {
         let mut successors = vec![Vec::new(); states];
         for Reaction { states, .. } in reactions {
@@ -122,7 +130,8 @@ impl Cascades {
                 inner[before].push(reaction.clone());
             }
         }
-        // A component whose reactions send no message cannot prolong a cascade.
+        // Ignore the components in which no reaction sends a message, because they cannot keep the
+        // network from draining.
         for reactions in &mut inner {
             if reactions.iter().all(|it| it.sent.is_empty()) {
                 reactions.clear();
@@ -135,7 +144,8 @@ impl Cascades {
         }
     }
 
-    /// A message that may cause itself forever while each process stays in its state's component.
+    /// Looks for a message that may be sent and delivered forever. `states` has one local state per
+    /// process. Each process is assumed to stay in the strongly connected component of that state.
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
         let components = components

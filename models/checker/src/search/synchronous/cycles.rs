@@ -1,4 +1,4 @@
-//! Finds the fair cycles of a component, and builds the runs that show those cycles.
+//! Finds fair cycles in a strongly connected component, and builds counterexamples from them.
 
 use std::collections::VecDeque;
 
@@ -10,15 +10,15 @@ use super::tarjan::{Class, Component, Edge, Node, components};
 /// A run from a start state. The run is infinite if it has a cycle.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    /// The start, and the state after each step.
+    /// The first state, followed by the state after each step.
     pub states: Vec<Node>,
     /// The number of steps before the cycle.
     pub cycle: Option<usize>,
-    /// For each step of the cycle, the class of its edge. Fairness depends on these.
+    /// The fairness class of each step of the cycle.
     pub classes: Vec<Option<Class>>,
 }
 
-/// Some members of a component, with some of the edges between them.
+/// A subgraph of a strongly connected component.
 pub struct Part {
     pub members: Vec<usize>,
     /// The edges of each member, each with the position of its target in `members`.
@@ -37,7 +37,7 @@ impl Part {
         Self { members, edges }
     }
 
-    /// Builds the part that has `members` and all edges between them.
+    /// Builds the subgraph induced by `members`.
     pub fn of(component: &Component<'_>, members: impl Iterator<Item = usize>) -> Self {
         Self::new(component, members.collect(), |_| true)
     }
@@ -46,7 +46,7 @@ impl Part {
         self.edges.iter().flatten().map(|(_, edge)| edge)
     }
 
-    /// The members of each strongly connected part, in reverse topological order.
+    /// Splits this subgraph into strongly connected components, in reverse topological order.
     pub fn split(&self) -> Vec<Vec<usize>> {
         let targets = |edges: &Vec<(usize, Edge)>| edges.iter().map(|it| it.0).collect();
         let mut parts = components(&self.edges.iter().map(targets).collect_vec());
@@ -54,7 +54,8 @@ impl Part {
         parts
     }
 
-    /// Finds a strongly connected part that has a wanted member and contains a fair cycle.
+    /// Finds a strongly connected subgraph with a fair cycle through a node that `is_wanted`
+    /// accepts.
     pub fn fair(
         &self,
         component: &Component<'_>,
@@ -66,7 +67,9 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // A permutation renames the actions, but keeps their kinds.
+            // Symmetry reduction may rename the processes along an edge, which also renames their
+            // actions. If any edge does so, compare actions only by `kind`, which renaming
+            // preserves.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));
@@ -83,8 +86,8 @@ impl Part {
         None
     }
 
-    /// Returns a run to `member`, followed by a cycle through `member` that takes each class of
-    /// this part. The part must be strongly connected.
+    /// Returns a run to `member`, followed by a cycle back to `member`. The cycle takes an edge of
+    /// every fairness class in this subgraph. The subgraph must be strongly connected.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
         let mut states = [component.way(), vec![component.node(0)]].concat();
         let whole = Self::of(component, 0..component.size());
@@ -116,7 +119,8 @@ impl Part {
         }
     }
 
-    /// The edges of a shortest path between two positions. A path must exist.
+    /// Returns a shortest path between two nodes, given as indexes into `members`. A path must
+    /// exist.
     fn way(&self, from: usize, to: usize) -> Vec<Edge> {
         let (mut parents, mut queue) = (vec![None; self.edges.len()], VecDeque::from([from]));
         while let Some(at) = queue.pop_front() {

@@ -1,14 +1,14 @@
 //! Liveness under partial synchrony: after stabilisation, timers fire only on an empty network.
 //!
-//! * **Claim:** it suffices to search from each *tuple* (a state without its messages). The
-//!   deliveries before the first timeout are also steps of the asynchronous system, so they end in
-//!   a tuple that the safety search finds.
+//! * **Claim:** it suffices to start from each reachable state with its messages removed. The
+//!   deliveries before the first timeout are also steps of the asynchronous system. The safety
+//!   search has therefore already found the process states that those deliveries lead to.
 //! * **Condition:** no bound disables a delivery, the network drains, and the trigger of a *leads
 //!   to* stays true until its goal holds. `docs/evidence/reductions.md` has the full list.
 //! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! A cycle is fair if it takes each [`Class`] that it enables. A system whose timers fire in
-//! round-robin order needs no classes.
+//! A cycle is fair if it takes every action ([`Class`]) that is enabled in one of its states. A
+//! system whose timers fire in round-robin order needs no fairness classes.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -42,12 +42,13 @@ pub enum Stop {
     Limit,
 }
 
-/// A system after stabilisation.
+/// The transition system after stabilisation, in which timers fire only on an empty network.
 pub trait Synchronous {
     /// Appends the steps from a state.
     fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop>;
 
-    /// The properties whose goal is due but false in `state`.
+    /// The liveness properties that are waiting for their goal in `state`: the goal is required,
+    /// but is false.
     fn pending(&self, state: Node) -> Mask;
 
     /// The maximum length of a run without a repeated state. The search gives up beyond it.
@@ -56,18 +57,18 @@ pub trait Synchronous {
     }
 }
 
-/// The maximum numbers of timeouts and campaigns while a goal is pending. Timeouts that have a
-/// [`Class`] and lie on a cycle are not counted.
+/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns. A
+/// timeout on a cycle is not counted if it has a fairness [`Class`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
     pub timeouts: u16,
-    /// The timeouts that begin a campaign.
+    /// The number of timeouts that start an election campaign.
     pub campaigns: u16,
 }
 
 impl Wait {
-    /// Returns the maximum of each field. `None` stands for a goal that is never due.
+    /// Returns the maximum of each field. `None` means that no run has to wait for the goal.
     pub fn longer(one: Option<Self>, other: Option<Self>) -> Option<Self> {
         let both = one.zip(other).map(|(one, other)| Self {
             timeouts: one.timeouts.max(other.timeouts),
@@ -87,9 +88,9 @@ impl Wait {
 /// The result for one property so far.
 #[derive(Clone, Debug, Default)]
 pub struct Finding {
-    /// A fair run that misses the goal.
+    /// A fair run that violates the property.
     pub violation: Option<Trace>,
-    /// The longest wait for the goal, or `None` if the goal is never due.
+    /// The longest wait for the goal, or `None` if no run has to wait for it.
     pub wait: Option<Wait>,
 }
 
@@ -100,7 +101,7 @@ pub struct Findings {
     leads_to: Mask,
     /// One finding per property.
     pub properties: Vec<Finding>,
-    /// A run whose deliveries never end.
+    /// A run in which messages keep causing each other, so that the network never drains.
     pub cascade: Option<Trace>,
     /// The [`Finding::wait`] of the runs from each state, indexed by state and then by property.
     waits: Vec<Option<Wait>>,
@@ -115,7 +116,8 @@ pub struct SynchronousSearch {
 }
 
 impl SynchronousSearch {
-    /// Creates a search for `properties` properties. `leads_to` marks the *leads to* properties.
+    /// Creates a search. `properties` is the number of properties, and `leads_to` has a bit set for
+    /// each one that is a *leads to*.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -205,8 +207,9 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Computes the longest wait from `members`, given the waits from their successors. `members`
-    /// must be sorted and strongly connected.
+    /// Computes the longest wait for the goal of `property`, over the runs that start in `members`.
+    /// The waits of their successors must already be known. `members` must be sorted and strongly
+    /// connected.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -225,7 +228,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // A run may repeat the cycle any number of times before it leaves the goal.
+        // The members form a cycle with a timeout that has no fairness class. A run can repeat that
+        // cycle any number of times before it moves on, so the wait is unbounded.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }
@@ -236,7 +240,8 @@ impl<S: Synchronous> Judge<'_, S> {
         *most = Wait::longer(*most, wait);
     }
 
-    /// A state that is on no cycle violates the property if it is a dead end.
+    /// Checks a component that is a single state without a self-loop. The state violates the
+    /// property if it has no successor and the goal is still pending.
     fn judge_state(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         self.count(component, &[0], property);
         (component.edges(0).is_empty() && self.is_pending(component.node(0), property)).then(|| {
@@ -249,8 +254,9 @@ impl<S: Synchronous> Judge<'_, S> {
         })
     }
 
-    /// A fair cycle violates *leads to* if the goal is due in all of its states, and *eventually
-    /// always* if it is due in any.
+    /// Looks for a fair cycle in `component` that violates the property. For *leads to*, the goal
+    /// must be pending in every state of the cycle. For *eventually always*, one such state
+    /// suffices.
     fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         let is_pending = |member| self.is_pending(component.node(member), property);
         let members =

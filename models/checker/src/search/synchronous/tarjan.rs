@@ -12,16 +12,17 @@ pub type Node = u32;
 pub struct Edge {
     /// The next state.
     pub to: Node,
-    /// Whether the step is a timeout, which waits for quiescence.
+    /// Whether the step is a timeout. Timeouts fire only when the network is empty.
     pub is_timeout: bool,
-    /// Whether the step is a timeout that begins a campaign.
+    /// Whether the step is a timeout that starts an election campaign.
     pub is_campaign: bool,
-    /// The fairness class, or `None` if no run can postpone the step forever.
+    /// The step's fairness class. `None` if the step needs no fairness assumption, because it
+    /// cannot be postponed forever.
     pub class: Option<Class>,
 }
 
 impl Edge {
-    /// Creates a step that has no fairness class and begins no campaign.
+    /// Creates a step that has no fairness class and starts no election campaign.
     pub fn plain(to: Node, is_timeout: bool) -> Self {
         Self {
             to,
@@ -35,15 +36,15 @@ impl Edge {
 /// A strongly fair action: a run that enables it infinitely often must take it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
-    /// The part of the action's name that is the same under every permutation of the processes.
+    /// The kind of action. Renaming the processes does not change it.
     pub kind: u8,
-    /// The rest of the action's name.
+    /// Distinguishes actions of the same kind. Renaming the processes may change it.
     pub action: u64,
-    /// Whether the edge leads to a permutation of the next state.
+    /// Whether symmetry reduction renamed the processes in the edge's target state.
     pub permutes: bool,
 }
 
-/// An edge of any kind.
+/// An edge type that can report its target node.
 pub trait Target {
     fn to(&self) -> Node;
 }
@@ -111,7 +112,8 @@ impl<E: Target> Component<'_, E> {
         &edges[stack[self.first + member].1..end.map_or(edges.len(), |next| next.1)]
     }
 
-    /// Returns the member index of `node`, an edge's target, or `None` if `node` is not a member.
+    /// Returns the index of `node` in this component, or `None` if it is outside. `node` must be
+    /// the target of one of the component's edges.
     pub fn member(&self, node: Node) -> Option<usize> {
         let position = self.search.positions[node as usize];
         (position != FINISHED).then(|| position as usize - self.first)
@@ -121,15 +123,15 @@ impl<E: Target> Component<'_, E> {
         self.size() > 1 || self.edges(0).iter().any(|edge| edge.to() == self.node(0))
     }
 
-    /// The path from the root up to, but excluding, the first member.
+    /// The depth-first path from the root to this component, without the component's own nodes.
     pub fn way(&self) -> Vec<Node> {
         self.search.way()
     }
 }
 
 impl<E: Target> Tarjan<E> {
-    /// Finds the components that `root` reaches, and that no earlier call has found. After an
-    /// error, only [`way`](Self::way) may be called.
+    /// Finds the components reachable from `root`, and skips those that earlier calls found. After
+    /// an error, only [`way`](Self::way) may be called.
     pub fn visit<G: Digraph<E>>(&mut self, root: Node, graph: &mut G) -> Result<(), G::Stop> {
         if self.position(root) == UNVISITED {
             self.enter(root, graph)?;
@@ -175,7 +177,8 @@ impl<E: Target> Tarjan<E> {
         Ok(())
     }
 
-    /// Returns the lowest position that the current node reaches.
+    /// Pops the current node from the depth-first path, and returns its low-link. If the node is
+    /// the root of a component, the component is passed to `graph`.
     fn leave(&mut self, graph: &mut impl Digraph<E>) -> usize {
         let frame = self.way.pop().expect("there is a current node");
         let first = frame.position;
