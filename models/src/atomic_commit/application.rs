@@ -13,7 +13,8 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 use quorate::{three_phase_commit, two_phase_commit};
 use quorate_checker::shown::Fact;
 
-/// The application. It begins transactions, works at all participants, and commits or aborts.
+/// The application. It begins transactions, submits work to every participant, and then requests a
+/// commit or an abort.
 #[derive(Clone, Debug)]
 pub struct Clients {
     /// The number of participants. Each takes part in every transaction.
@@ -173,8 +174,9 @@ where
         }
     }
 
-    /// In normal operation, the application runs one transaction at a time and requests its commit.
-    /// It aborts only the remaining work of an aborted transaction.
+    /// Whether `request` departs from normal operation. Normally, the application runs one
+    /// transaction at a time and asks to commit it. It requests an abort only to clean up a
+    /// transaction that some process has already aborted.
     fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request) -> bool {
         let is_open = |told: &Told| told.committed.is_empty() && told.aborted.is_empty();
         let open = |transaction| view.transactions.get(transaction).filter(|it| is_open(it));
@@ -230,8 +232,9 @@ impl View {
         }
     }
 
-    /// Records an output. Repeated outputs have no effect, except for a new transaction's id: the
-    /// coordinator announces each id once, so a repetition means that the id was reused.
+    /// Records an output. A repeated output has no effect, except that a repeated `Begun` sets
+    /// `name_reused`. The coordinator announces each transaction once, so a second `Begun` means
+    /// that it has reused the id.
     pub fn told(&mut self, process: ProcessId, output: &Output) {
         match *output {
             Output::Begun(transaction) => {

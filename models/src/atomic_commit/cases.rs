@@ -1,4 +1,5 @@
-//! Maps the case number of a property to the process and transaction that the case checks.
+//! A liveness property is checked separately for each transaction and process. The checker
+//! identifies each combination by an index, `case`. This module decodes that index.
 
 use quorate::atomic_commit::TransactionId;
 use quorate::protocol::ProcessId;
@@ -14,7 +15,7 @@ pub fn epochs(environment: &Environment) -> usize {
     }
 }
 
-/// The transaction that case number `case` checks.
+/// Decodes the index `case` into a transaction. Indices run through one epoch after another.
 pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     let transactions = usize::from(clients.transactions);
     TransactionId {
@@ -23,14 +24,14 @@ pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     }
 }
 
-/// The transaction and the participant that case number `case` checks.
+/// Decodes the index `case` into a transaction and a participant.
 pub fn participant(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let participants = usize::from(clients.participants);
     let participant = ProcessId((case % participants + 1) as u16);
     (transaction(clients, case / participants), participant)
 }
 
-/// The transaction and the process that `case` checks. The process may be the coordinator.
+/// Decodes the index `case` into a transaction and a process, which may be the coordinator.
 pub fn process(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let processes = usize::from(clients.participants) + 1;
     let process = ProcessId((case % processes) as u16);

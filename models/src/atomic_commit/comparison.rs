@@ -16,7 +16,7 @@ use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timer
 pub struct Survival {
     /// No two processes decide differently.
     pub is_atomic: bool,
-    /// Every participant that has voted Yes and eventually stays up decides.
+    /// Whether every participant that has voted Yes decides, provided that it eventually stays up.
     pub decides: bool,
     /// How many states were visited.
     pub states: usize,
@@ -208,7 +208,7 @@ fn label(environment: &str) -> &str {
 impl Comparison {
     /// The table that is printed with a protocol's check results.
     pub fn table(&self) -> AddedTable {
-        // A remark in parentheses would make the table wider than 80 columns.
+        // Strip any parenthesised suffix from the names, so that the table fits in 80 columns.
         let names = self.protocols.iter().map(|compared| {
             let name = compared.protocol;
             name.split_once(" (").map_or(name, |(short, _)| short)

@@ -110,14 +110,14 @@ pub fn aborts(view: &View) -> bool {
 /// The bounds of an instance of two-phase or three-phase commit.
 pub(crate) fn bounds(parameters: &Value) -> Bounds {
     let sizes = Sizes::of(parameters).main("participants", "participant");
-    // One transaction is the ordinary case.
+    // The short summary omits the number of transactions if it is the usual 1.
     match parameters["transactions"] == 1 {
         true => sizes.other("transactions", "transaction").bounds(),
         false => sizes.main("transactions", "transaction").bounds(),
     }
 }
 
-/// The Explorer's free-play settings for two-phase or three-phase commit.
+/// The settings of both commit protocols for free play, the Explorer mode with lifted bounds.
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

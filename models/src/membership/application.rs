@@ -24,12 +24,12 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The number of the rule that forgets rejected requests. Rule 0 forgets late responses.
+/// The index of the rule for discarding rejected requests. Rule 0 discards late responses.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
 
-/// The writer's number in the history. Readers are numbered by their tickets, which start at 1.
+/// The writer's client id in the history. A reader's id is its read ticket, which is at least 1.
 const WRITER: u16 = 0;
 
 type AnyProposal = Proposal<OrMembership<u8>>;
@@ -61,8 +61,8 @@ impl Debug for Operator {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// Maps each index to the terms of the entries that were reported as committed there. Each
-    /// entry's term maps to the lowest term in which a server reported that entry.
+    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
+    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each change, command or session was proposed.
     pub proposed: BTreeMap<AnyProposal, u8>,
@@ -148,8 +148,9 @@ impl Operator {
         self.rules.may_campaign(id, &self.members(server))
     }
 
-    /// Whether a campaign under accurate timers would waste a term. It would if a majority is down,
-    /// or if the server has already campaigned and a leader's heartbeat should reach it first.
+    /// Whether a campaign by `server` would waste one of the bounded terms, given accurate timers.
+    /// A campaign is pointless while a majority is down. A repeated campaign is also pointless if a
+    /// leader sends heartbeats to the server, because a heartbeat should arrive first.
     fn would_waste_a_term(
         &self,
         state: &ModelState,
@@ -163,13 +164,14 @@ impl Operator {
             || matches!(server.role, Role::Candidate { .. }) && state.live().any(sends_heartbeats)
     }
 
-    /// The request for the first goal.
+    /// The request that changes the initial voters to the first set in `--goals`.
     pub(super) fn first_change(&self) -> Request<Machine> {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
 
-    /// The proposals for the remaining goals. Each is derived from the first membership, or from
-    /// the beginning or the end of an accepted change, so it may be outdated or premature.
+    /// The proposals for the voter sets in `--goals` that no leader has accepted yet. Each set is
+    /// proposed once per base membership. The bases are the initial membership and the first and
+    /// last stage of each accepted change. A proposal may therefore be outdated or premature.
     fn changes(&self, view: &View) -> Vec<AnyProposal> {
         let later = view
             .changes()
@@ -342,7 +344,8 @@ impl Application<MutatedRaft> for Operator {
         shown::facts_on_disk(durable)
     }
 
-    /// A feature counts only at a server that knows of a change.
+    /// Whether a step exercises `feature`. The step counts only if the server has already seen a
+    /// membership change.
     fn exercises(&self, feature: &str, before: &State<Machine>, now: &State<Machine>) -> bool {
         let (earlier, latest) = (self.members(before).latest, self.members(now).latest);
         let leader = |server: &State<Machine>| match &server.role {
@@ -368,7 +371,8 @@ impl Application<MutatedRaft> for Operator {
         true
     }
 
-    /// The receiver of `TimeoutNow` would campaign beyond the bound on terms.
+    /// Drops a `TimeoutNow` of the last term, because its receiver would campaign and exceed the
+    /// bound on terms.
     fn is_lost(&self, envelope: &Envelope<Message<Machine>>) -> bool {
         matches!(envelope.message, Message::TimeoutNow { term } if term >= self.last_term())
     }
@@ -404,7 +408,7 @@ impl Application<MutatedRaft> for Operator {
     fn permits(&self, id: ProcessId, server: &State<Machine>, timer: &Timer) -> bool {
         match timer {
             Timer::Election if self.may_campaign(id, server) => server.term < self.last_term(),
-            // The server only forgets its leader.
+            // This server may not campaign, so the timeout only makes it forget its leader.
             Timer::Election => server.leader(id).is_some(),
             Timer::Heartbeat => self.heartbeats || !matches!(server.role, Role::Leader(_)),
         }
@@ -412,7 +416,8 @@ impl Application<MutatedRaft> for Operator {
 
     fn may_withhold(&self, id: ProcessId, server: &State<Machine>, timer: &Timer) -> bool {
         let is_limited = self.environment.stabilises || !self.early.0.contains(id);
-        // The first election is exempt, so that server 1 can win it for a prepared start.
+        // Never suppress a timeout in term 0. Server 1 must win the first election to build the
+        // initial state for `--start elected` and `--start joint`.
         *timer == Timer::Election && is_limited && server.term > 0
     }
 
@@ -451,7 +456,8 @@ pub(super) fn running(state: &ModelState) -> ProcessSet {
     state.live().map(|(id, _)| id).collect()
 }
 
-/// Whether some server runs, and the running servers are a quorum in all their latest memberships.
+/// Whether the running servers form a quorum according to each running server's latest membership.
+/// Returns false if all servers are down.
 pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     let up = running(state);
     let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);

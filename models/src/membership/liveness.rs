@@ -1,7 +1,7 @@
 //! Liveness: once faults end, the members follow one leader, and no change is left half done.
 //!
-//! A crashed server need not recover. The properties demand progress whenever the servers that are
-//! up have the majorities that their own configurations require.
+//! A crashed server need not recover. The properties demand progress whenever the running servers
+//! form a quorum according to each running server's configuration.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Membership, Role, Stage, State};
@@ -21,12 +21,14 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Timers are eventually accurate. Without a bound on early campaigns, only Pre-Vote keeps a
-/// minority from using up the terms.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and a minority
+/// must be unable to use up the terms. `--stabilises` ensures the latter by bounding early
+/// campaigns. Without that flag, Pre-Vote is required.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
-    // Replayed heartbeats of a removed leader would keep its followers from voting forever.
+    // A set network can redeliver a removed leader's heartbeats forever. With either of these
+    // options, its followers would then never vote for a successor.
     let is_replayed = environment.network == NetworkKind::Set
         && (parameters.pre_vote || parameters.ignores_candidates);
     parameters.heartbeats
@@ -116,8 +118,8 @@ fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) ->
         && members.all(|(_, member)| member.commit == leader.log.last().index)
 }
 
-/// Whether the bound on terms keeps a server from campaigning. That does not matter once the change
-/// has ended: a removed server may then campaign forever, but the members ignore it.
+/// Whether the bound on terms keeps a server from campaigning. Returns false once the membership
+/// change has ended. A removed server may campaign forever after that, but the members ignore it.
 fn is_out_of_terms(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     let settled = followed_leader(operator, state);

@@ -188,7 +188,7 @@ fn forgets_snapshot_membership(_: ProcessId, durable: &mut Durable<Machine>) {
     }
 }
 
-/// Wipes the disk only if it shows that the server's removal is committed.
+/// Wipes the disk of a removed server at restart, if its log marks the removal as committed.
 fn wipes_removed_server(me: ProcessId, durable: &mut Durable<Machine>) {
     let latest = memberships(&durable.log).last();
     if latest.is_some_and(|(index, _, it)| {

@@ -163,7 +163,8 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
         ),
         (RETIRES, scoped::processes(All, retires)),
     ];
-    // Trying every delivery is too slow if obsolete messages stay in the network.
+    // This check delivers every message in flight. It is fast enough only if the model discards
+    // obsolete messages.
     if parameters.forgets_spent {
         conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
     }
@@ -241,7 +242,8 @@ fn reachable(parameters: &Parameters) -> Conditions {
             }),
         ),
         (
-            // A majority must be able to elect a leader without the server that has the entry.
+            // Truncation needs an election that excludes the server with the entry, so it needs at
+            // least three voters.
             is_contested && first.voters.len() > 2 && !parameters.pre_vote,
             TRUNCATED,
             in_some_step(|before, now| {
@@ -322,9 +324,9 @@ fn servers_where(state: &ModelState, holds: impl Fn(&Server) -> bool) -> Process
     servers.map(|(id, _)| id).collect()
 }
 
-/// Checks Leader Completeness for every server that could win the next election. In a new term, a
-/// server can get the vote of every server whose log is not more up to date. The check can
-/// therefore fail even if the bound on terms prevents that election.
+/// Checks Leader Completeness for every server that could win the next election. The check assumes
+/// that a candidate gets a vote whenever its log is at least as up to date as the voter's. It thus
+/// finds a violation even if the bound on terms prevents the election itself.
 fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     state.live().all(|(_, server)| {
@@ -340,8 +342,9 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Elections cannot deadlock, whichever servers fail next. If the survivors are a quorum in every
-/// survivor's latest membership, then some survivor may campaign and has a log that can win.
+/// Checks that elections cannot deadlock, whichever subset of the running servers survives. A
+/// subset is checked if it is a quorum according to each survivor's latest membership. One survivor
+/// must then be allowed to campaign, and its log must be recent enough to win.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state
@@ -378,7 +381,8 @@ fn joint_entries_have_two_majorities(_: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// A voter that never responds can stall commitment (thesis §4.2.1).
+/// Whether the leader has promoted only learners that have acknowledged an entry. A voter that
+/// never responds could stall commitment (thesis §4.2.1).
 fn promoted_learners_have_responded(server: &Server) -> bool {
     leading(server).is_none_or(|(state, leader)| {
         memberships(&state.log)
@@ -393,7 +397,8 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// Checks that a leader's message restarts the minimum timeout, which the clockless model assumes.
+/// Checks that a leader's message restarts the follower's minimum election timeout, which runs on
+/// `Timer::Heartbeat`. The model has no clock, so its other properties just assume this restart.
 fn restarts_minimum_timeout(
     envelope: &Envelope<Message<Machine>>,
     receiver: &State<Machine>,

@@ -1,7 +1,8 @@
 //! Maps the steps of Multi-Paxos in one slot to the actions of single-decree [`PAXOS`].
 //!
-//! A record takes effect when it is durable. If a message reveals a promise or a vote earlier,
-//! sending the message has that effect, and the server's disk then differs from the abstract state.
+//! A promise or a vote takes effect in the abstract state when its record becomes durable. If the
+//! server reveals it in a message before then, it takes effect when that message is sent. The
+//! server's disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};
@@ -47,7 +48,7 @@ impl Mapping {
         }
     }
 
-    /// Finds the tracked slot's ballot and value in `entries`, which follow the slot `after`.
+    /// Finds the ballot and value for `self.slot` in `entries`, which start at slot `after + 1`.
     fn vote(&self, after: Slot, entries: &Entries<u8>) -> Option<(Ballot, Element)> {
         let mut votes = (entries.batches())
             .flat_map(|batch| batch.iter().map(|entry| (batch.term(), value_of(entry))));
@@ -130,7 +131,8 @@ impl Abstraction<Paxos> for Mapping {
             }
             Meaning::Proposes(ballot, value) => propose(state, ballot, value),
             Meaning::Votes(server, ballot, value) => {
-                // A leader may store its own vote before it sends the proposal.
+                // A leader may store its own vote before it sends the proposal. A vote by the
+                // ballot's owner therefore also counts as the proposal.
                 if (ballot - 1) % self.servers == u64::from(server.0) {
                     propose(state, ballot, value);
                 }

@@ -19,10 +19,11 @@ use crate::raft::{application as raft, batches};
 use crate::register;
 use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
-/// The number of the rule that discards obsolete requests. Rule 0 discards responses.
+/// The index of the rule for discarding obsolete requests. Rule 0 discards obsolete responses.
 const REQUESTS: usize = 1;
 
-/// The second server's proposal, which the central server of the star topology lacks.
+/// With `--star`, every server except the central one starts with this vote on disk. Its ballot
+/// belongs to the second server.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -95,7 +96,8 @@ impl Application<Paxos> for Clients {
         let Parameters {
             servers, ballots, ..
         } = self.parameters;
-        // The target of a transfer campaigns in its next ballot.
+        // A transfer makes its target campaign. Allow the transfer only if the next ballot of every
+        // possible target is within the bound.
         requests.retain(|(leader, request)| {
             let (Request::Transfer(to), Some(led)) = (request, view.clients.last_led(*leader))
             else {
@@ -184,7 +186,8 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// A rejection has no effect on a sender that has already promised the last ballot.
+    /// A request may be discarded only once its sender has promised the model's highest ballot.
+    /// From then on, a rejection of the request cannot affect the sender.
     fn is_past_for_sender(
         &self,
         rule: usize,
@@ -194,7 +197,8 @@ impl Application<Paxos> for Clients {
         rule != REQUESTS || sender.durable.promised >= self.parameters.ballots
     }
 
-    /// A server never returns to an earlier ballot or phase.
+    /// Whether the receiver has left the ballot or phase in which the message matters. This is
+    /// permanent, because a server never returns to an earlier ballot or phase.
     fn is_past_for_receiver(
         &self,
         rule: usize,
@@ -223,7 +227,8 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The keys say what each acceptor has reported, and what each ballot has proposed.
+    /// The search merges two states only if their messages have the same keys. These keys keep
+    /// states apart if they differ in an acceptor's phase 1 responses or in a ballot's proposals.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

@@ -25,7 +25,8 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// The keep-alive to send before `message`, or `None` if `message` cannot be long.
+/// The keep-alive that the receiver sees while a large `message` is still arriving. Returns `None`
+/// for a message that is always small.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }
@@ -61,7 +62,7 @@ impl Declaration for MultiPaxosEntry {
         Ok(in_system(move || {
             let environment = parameters.environment.clone();
             let mut paxos = paxos();
-            // A mutant's own rewriting of the effects takes precedence.
+            // Keep-alives use the `effects` hook, so omit them if a mutant already uses that hook.
             if parameters.keep_alives && paxos.effects.is_none() {
                 paxos.effects = Some(|_, _, effects| announce(effects, keep_alive));
             }

@@ -144,7 +144,7 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// The parameters under which Raft's model has the same clients and limits.
+    /// Converts these parameters to those of the Raft model, whose clients and limits are reused.
     pub fn of_raft(&self) -> raft::Parameters {
         raft::Parameters {
             servers: self.servers,
@@ -161,7 +161,8 @@ impl Parameters {
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
             transfers: self.transfers,
-            // The application applies the bound on ballots to transfers.
+            // Disable Raft's term limit on transfers. `Clients::requests` limits them by ballot
+            // instead.
             terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,

@@ -115,7 +115,8 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With two servers, both have every chosen value, so spans replace the snapshot.
+            // With `--snapshot-spans`, a fetch needs at least three servers. In a cluster of two,
+            // both servers have every chosen value, so neither needs the other's snapshot.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,
@@ -217,7 +218,8 @@ fn grows(before: &Server, now: &Server) -> bool {
         && commits.is_none_or(|(before, now)| now.commit >= before.commit)
 }
 
-/// A node's store replaces its records by those of `records` or of `durable_with`.
+/// Checks that rewriting a server's disk preserves its contents. A real node's store rewrites the
+/// disk from `Durable::records`, or from `State::durable_with` when it adds a snapshot.
 fn survives_rewriting(server: &Server) -> bool {
     let mut rewritten = Durable::default();
     (server.durable.records().iter()).for_each(|record| rewritten.apply(record));
@@ -231,8 +233,9 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// The leader that a connected majority follows. `None` if another server has a higher ballot or a
-/// pre-vote, or is about to receive a pre-vote from a server without a leader.
+/// The leader that a connected majority follows, provided that no rival threatens it. The threats
+/// are a higher promised ballot, a pre-vote in flight to a rival, and a rival's pre-vote request in
+/// flight to a server outside that majority.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
     let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;

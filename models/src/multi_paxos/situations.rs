@@ -31,7 +31,8 @@ properties! {
     CHOOSES_FORGERY = "a forged command is chosen";
 }
 
-/// The situations that each instance must reach, in addition to those that its flags imply.
+/// Maps an instance's name to extra situations that it must reach. `witnesses` derives further
+/// situations from the instance's flags.
 const PROMISED: &[(&str, &[&str])] = &[
     ("two-commands", &[LOSES_COMMITS]),
     ("three-ballots-restarts", &[LOSES_COMMITS]),
@@ -84,7 +85,8 @@ const PROMISED: &[(&str, &[&str])] = &[
 /// The reachability properties under these parameters.
 pub(super) fn witnesses(parameters: &Parameters) -> Vec<Property<Model>> {
     let environment = &parameters.environment;
-    // One server has two votes, and another leads in the next ballot without its promise.
+    // Whether a follower's log can be longer than a new leader's. This happens if one server votes
+    // in two slots, and a rival then wins the next ballot without that server's promise.
     let has_longer_log = parameters.servers > 2
         && parameters.ballots > 1
         && parameters.commands > 1
@@ -217,7 +219,8 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // The abstract protocol follows the first slot up to its decision.
+        // A commit exercises refinement, because the abstract protocol tracks the first slot until
+        // its value is chosen.
         "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }
@@ -226,7 +229,7 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
 /// Whether a step satisfies a predicate of `features.txt`.
 pub(super) fn recognises(predicate: &str, action: &Action<Paxos>, events: &[Event<Paxos>]) -> bool {
     match (predicate, steps::received(action)) {
-        // Servers are numbered from 1, and their ids from 0.
+        // Predicate names count servers from 1, but process ids start at 0.
         ("accept-at-2", Some(Message::Accept { .. })) => steps::is_at(action, 1),
         ("accept-at-3", Some(Message::Accept { .. })) => steps::is_at(action, 2),
         ("take-over", Some(Message::TimeoutNow { .. })) => steps::sent(events).next().is_some(),

@@ -117,7 +117,8 @@ impl<P: AnyPaxos> Abstraction<P> for Mapping {
             }
             Meaning::Votes(acceptor, ballot, value) => {
                 let vote = [acceptor.0.into(), self.ballot(ballot), value.into()];
-                // An acceptor may repeat a vote after it has promised a higher ballot.
+                // Skip a repeated vote. The acceptor may have promised a higher ballot since, and
+                // the abstract `accept` would then be disabled.
                 if !state.has("vote", &vote) {
                     state.perform("accept", &vote);
                 }

@@ -65,8 +65,8 @@ impl View {
 }
 
 impl Clients {
-    /// A proposer's value. Values decrease as ballots increase, which exposes a proposer that
-    /// adopts the highest value instead of the value of the highest ballot.
+    /// The value that `proposer` proposes. Within a round, proposers with higher ballots get lower
+    /// values. This exposes a bug that adopts the highest value rather than the latest vote.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -80,7 +80,8 @@ impl Clients {
         (0..self.proposers).map(ProcessId)
     }
 
-    /// The requests that a process may receive in any order. Their counts are unlimited (`None`).
+    /// The requests that `process` may receive in any order. Each is paired with `None`, which
+    /// means that it may be repeated without limit.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
@@ -215,8 +216,9 @@ where
         usize::from(self.forgets_spent)
     }
 
-    /// A Prepare or an Accept is obsolete only once the proposer has left its ballot, because an
-    /// acceptor may still promise a higher ballot and then reject the message.
+    /// Whether the sender's state allows a message to be discarded as obsolete. A `Prepare` or an
+    /// `Accept` must stay until the proposer has left that ballot. Until then, an acceptor could
+    /// still reject the message, and the rejection would affect the proposer.
     fn is_past_for_sender(
         &self,
         _: usize,
@@ -225,7 +227,8 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // The Accept will be rejected, and the rejection will be obsolete too.
+            // An obsolete `Accept` causes only a rejection that the proposer ignores. Keep it
+            // anyway if the properties inspect past proposals.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -259,7 +262,7 @@ where
         }
     }
 
-    /// The properties derive the chosen values from the recorded proposals and votes.
+    /// Records all proposals and votes, because the properties derive the chosen values from them.
     fn is_recorded(&self, envelope: &Envelope<Message<Value>>) -> bool {
         matches!(
             envelope.message,
@@ -276,8 +279,9 @@ where
     }
 }
 
-/// Whether `proposer` has durably begun a ballot above `ballot`, or can never again satisfy
-/// `progress` in `ballot`. A proposer never returns to an earlier phase, even after a crash.
+/// Whether `proposer` has permanently left a phase of `ballot`. The predicate `progress` identifies
+/// the phase. Durably starting a higher ballot also counts as leaving. A proposer never returns to
+/// an earlier phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,

@@ -1,11 +1,13 @@
 //! Treats Paxos states as equivalent if they differ only in their ballot numbers.
 //!
-//! Processes only compare ballots and take their own next ballot. The order and the owners of
-//! ballots therefore determine a state's behaviour, with one exception. A rejected proposer takes
-//! its first ballot above the rival's, which leaves no gap. But a starting or restarting proposer
-//! knows only its own last ballot, and takes the next one *blindly*. Whether that ballot exceeds
-//! the rival's depends on the gap between them. Gaps are therefore preserved, but capped at the
-//! number of blind steps that can still occur.
+//! Processes do only two things with ballots: they compare them, and proposers pick their next one.
+//! A state's behaviour therefore depends mostly on the order and the owners of its ballots. For
+//! example, a rejected proposer picks its lowest ballot above the rival's, whatever the numbers.
+//!
+//! The exception is a proposer that starts or restarts. It knows only its own last ballot, and
+//! picks the next one *blindly*. Whether the new ballot exceeds the rival's depends on the gap
+//! between the two. Gaps are therefore preserved, up to the number of blind picks that can still
+//! occur.
 //!
 //! With three proposers, gaps of any size matter, because a rejected proposer may not know the
 //! third one's ballot. The limit is therefore [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
@@ -50,10 +52,11 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// A `Number` holds a ballot's round, with the proposer as its kind. This reserved kind marks a
-/// proposer that may take its first ballot, now or after a crash.
+/// A `Number` is normally a ballot, stored as `(round, proposer)`. The special pair
+/// `(proposer, MAY_TAKE_THE_FIRST)` marks a proposer that has no ballot on disk. That proposer may
+/// still pick its first ballot, possibly after a crash.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
-/// This kind marks a proposer that knows no ballot but its own.
+/// The special pair `(proposer, BLIND)` marks a proposer that knows no rival's ballot.
 const BLIND: u16 = u16::MAX - 1;
 
 /// Finds and renames the ballots in Paxos processes and messages.
@@ -116,7 +119,9 @@ pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
     })
 }
 
-/// Each crash, and each proposer that is blind now, allows one more blind step.
+/// Renumbers rounds canonically. A gap between ballots matters only when a proposer picks a ballot
+/// without knowing its rival's. That can happen once per remaining crash and once per proposer
+/// marked `BLIND`, so gaps are capped at that total.
 fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
     rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
 }
@@ -136,7 +141,8 @@ fn raised_rounds(numbers: &[Number]) -> Renaming {
     ballots(numbers).map(raised).collect()
 }
 
-/// The ballots that `visit` passes to a renaming.
+/// Collects the ballots in a value. `visit` must apply the given renaming to the value. That
+/// renaming records each ballot and leaves it unchanged.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut ballots = BTreeSet::new();
     visit(&mut |ballot| {

@@ -91,8 +91,9 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Reserves ballots for use after stabilisation, and adds the progress property for partial
-/// synchrony. The model bounds all ballots, and `unstable` bounds the ballots before stabilisation.
+/// Adds the progress property for partial synchrony, and reserves some ballots for use after
+/// stabilisation. Before stabilisation, proposers may use only `unstable.ballots` ballots.
+/// Afterwards, the model's own higher bound applies.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));
@@ -105,7 +106,8 @@ pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unst
     (checked.properties).push(progress(unstable).bounded(is_at_bound));
     checked.fairness = fairness(unstable);
     for assumption in &mut checked.fairness {
-        // Accurate timers fire only when the system is idle, so one can disable another repeatedly.
+        // Timers need strong fairness. An accurate timer is enabled only while the system is idle,
+        // so one timer can repeatedly disable another by firing first.
         if assumption.name == Model::<P>::timers().name {
             assumption.strength = Strength::Strong;
         }
@@ -135,7 +137,8 @@ fn is_heard(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
     let is_lossy = match environment.network {
-        // Both the vote and its Accept must be lost, because the Accept could be redelivered.
+        // A single drop cannot lose a vote permanently. The network can redeliver the `Accept`, and
+        // the acceptor then repeats its vote.
         NetworkKind::Set => environment.drops > 1,
         // Delivery consumes a message, and a crash may lose the sender's messages.
         NetworkKind::Bag | NetworkKind::Fifo => environment.drops > 0 || crashes,

@@ -176,13 +176,15 @@ impl Declaration for PaxosEntry {
                 &format!("{own} {inquiries}"),
             )
         };
-        // Unbounded ballots have fewer states, but need few proposers and short links.
+        // Try unbounded ballots before bounded ones, because renumbering gives fewer states.
+        // Unbounded ballots are valid only with few proposers and short links.
         let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.
         let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
         let mut bounded = format!("--ballots {ballots} --ballots-left {left}");
-        // While every learner is down, proposers learn no decision and use up any bound.
+        // Add learners so that one is always up. Otherwise the proposers might never hear of the
+        // decision, and would exhaust any bound on ballots.
         let down = u16::from(environment.crashes.min(environment.down_max));
         if down >= parameters.learners {
             bounded += &format!(" --learners {}", down + 1);

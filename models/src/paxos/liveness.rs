@@ -108,7 +108,8 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
                         && follows(model, state, process)
                         && waits(state, process)
                 },
-                // A new leader may have no proposal, so the obligation ends with the leadership.
+                // A change of leader can also satisfy the goal, because the new leader may have
+                // nothing to propose.
                 |model: &Model<P>, state: &ModelState<P>, case| {
                     let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
@@ -124,7 +125,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// The process that a case checks. Proposers are numbered first, then learners.
+/// Maps the index `case` to a proposer or a learner. Liveness is checked once for each of these
+/// processes. The proposers have the lowest indices, and the learners follow.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();
@@ -168,7 +170,7 @@ fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clie
     model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
 }
 
-/// Whether the common leader has a proposal.
+/// Whether the processes agree on a leader, and that leader has a proposal.
 fn leads<P: AnyPaxos>(state: &SystemState<P, Clients>) -> bool {
     state
         .leader()

@@ -9,7 +9,8 @@ use super::{liveness, properties, protocol};
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
+/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
+/// injects its bug through the `Mutated` wrapper.
 pub type MutatedPaxos = Mutated<Paxos<Value, &'static dyn Rules>>;
 
 /// The correct protocol. It has the same type as its mutants, so generic code is compiled once.

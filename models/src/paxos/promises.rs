@@ -1,6 +1,6 @@
 //! Conditions that a Paxos step must satisfy to send each message or produce each output.
 //!
-//! These properties restate the paper without [`quorate::paxos::Rules`].
+//! These properties restate the paper's rules independently of [`quorate::paxos::Rules`].
 
 use quorate::paxos::{Learner, Message, Output, Phase, Progress, Quorums, State, Vote};
 use quorate::protocol::{Effect, ProcessId, ProcessSet};

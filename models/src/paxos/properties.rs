@@ -96,7 +96,8 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
             scoped::processes(Any, is_rejected),
         ));
     }
-    // A set network without drops keeps every message until it is obsolete.
+    // The following properties inspect past messages. They need a set network without drops, which
+    // keeps every message until it is obsolete.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(CHOSEN_ONCE, scoped::recorded(All, is_chosen_once)),
@@ -246,7 +247,7 @@ fn proposers<P: AnyPaxos>(
     })
 }
 
-/// If `process` is a waiting proposer, returns the ballot that it has heard of and its own ballot.
+/// For a proposer that waits to retry, returns the highest ballot it has seen and its own ballot.
 fn waiting<P: AnyPaxos>(process: &Process<P>) -> Option<(Option<Ballot>, Option<Ballot>)> {
     match process.state()? {
         State::Proposer(proposer) => match proposer.progress {

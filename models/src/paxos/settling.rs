@@ -16,7 +16,8 @@ properties! {
         title "Running learners and proposers learn, if such a proposer has a value";
 }
 
-/// One proposer, one learner and quorums of acceptors stay up.
+/// The liveness goal and the permanent crashes that it tolerates. At least one proposer, one
+/// learner and a quorum of acceptors for each phase must stay up.
 pub(super) fn goals<P: AnyPaxos>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -39,7 +40,8 @@ pub(super) fn goals<P: AnyPaxos>(
     (vec![goal], settling)
 }
 
-/// A proposer without a value takes no part.
+/// Whether all running learners and proposers know the decision. Idle proposers are exempt, because
+/// they have no value. If all running proposers are idle, no decision is required.
 fn all_learn<P: AnyPaxos>(running: &[&Process<P>]) -> bool {
     let states = || running.iter().filter_map(|process| process.state());
     let has_value =

@@ -1,7 +1,8 @@
 //! Maps the steps of Raft to the actions of [`RAFT`].
 //!
-//! A record takes effect when it is durable. If a message reveals a vote or an entry earlier,
-//! sending the message has that effect, and the server's disk then differs from the abstract state.
+//! A vote or an entry takes effect in the abstract state when its record becomes durable. If the
+//! server reveals it in a message before then, it takes effect when that message is sent. The
+//! server's disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -31,7 +32,7 @@ impl Mapping {
     }
 }
 
-/// The meaning of an event at a server.
+/// The meaning of a server's event in the abstract protocol.
 enum Meaning<'a> {
     /// The server has this term on its disk, with this vote.
     Term(Term, Option<ProcessId>),
@@ -43,8 +44,8 @@ enum Meaning<'a> {
     Stores(Index, &'a Entries<u8>),
     Installs(Position),
     Acknowledges(Term, Index),
-    /// The server applies entries of one term. The fields are its own term, the first index and the
-    /// last position.
+    /// The server applies a range of entries that all have the same term. The fields are the
+    /// server's current term, the index of the first entry and the position of the last entry.
     Applies(Term, Index, Position),
 }
 
@@ -104,7 +105,8 @@ fn of_message(envelope: &Envelope<Message<Register>>) -> Option<Meaning<'_>> {
     })
 }
 
-/// A number that distinguishes the entries of a model. Without a session, it is the command.
+/// Encodes an entry as an abstract value. Different entries of a model get different values. A
+/// command without a session is encoded as the command itself.
 pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     number(match *entry {
         Entry::NoOp => 0,
@@ -116,7 +118,7 @@ pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     })
 }
 
-/// A server in the abstract state. Positions are an index and a term, as in the actions.
+/// Performs the abstract actions of one server. They take a log position as `[index, term]`.
 struct Server<'a, 'b> {
     state: &'a mut AbstractState<'b>,
     id: Element,
@@ -138,7 +140,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs `action`. Its arguments are `first`, then the position in the candidate's request.
+    /// Performs `action` with the arguments `first`, followed by the last log position from a vote
+    /// request. `request` identifies that vote request as `[candidate, term]`.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -154,7 +157,8 @@ impl Server<'_, '_> {
         self.with_request("grant_vote", &vote, [candidate, term]);
     }
 
-    /// A leader creates an entry when it first sends or stores it.
+    /// Performs `append` for each entry of `term` that the abstract state does not have yet. An
+    /// entry is thus created when its leader first sends or stores it.
     fn create(&mut self, term: Element, after: Index, entries: &Entries<u8>) {
         let entries = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
         for (index, (of, entry)) in (number(after) + 1..).zip(entries) {
@@ -170,7 +174,8 @@ impl Server<'_, '_> {
         self.state.perform("acknowledge", &arguments);
     }
 
-    /// A leader commits an entry that it applies, unless an earlier commit covers that entry.
+    /// Performs `commit` for an entry that the leader is about to apply. Does nothing if this
+    /// server is not the leader, or if an earlier commit already covers the entry.
     fn commit(&mut self, term: Element, [index, of]: [Element; 2]) {
         let is_leader = self.state.has("leader", &[self.id, term]);
         if is_leader && !self.state.allows("apply", &[term, index, of]) {
@@ -235,12 +240,13 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The vote request carries the position of the candidate's last entry.
+            // The server begins a campaign. Map the vote request that follows instead of this
+            // event, because only the request has the position of the candidate's last entry.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
-            // A commit has one output per term of its entries. The last output has the commit
-            // index.
+            // A commit that covers entries of several terms produces one output per term. Look
+            // ahead to the last of these outputs, which has the new commit index.
             let outputs = later.iter().map_while(|event| match meaning(event)?.1 {
                 Meaning::Applies(same, _, last) if same == term => Some(last),
                 _ => None,
@@ -257,7 +263,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// Whether the abstract log in `relation` has the entries and values of `log` up to `through`.
+/// Whether the abstract log `relation(of, ..)` matches `log` up to the index `through`. Both the
+/// terms and the values of the entries are compared.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),

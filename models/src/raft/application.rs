@@ -25,8 +25,9 @@ use crate::system::{
     Timers,
 };
 
-/// The rule that discards rejected requests once their sender is in the last term. Rule 0 discards
-/// late responses.
+/// The index of a rule for discarding obsolete messages. This rule discards a request if the
+/// receiver will always reject it and the sender has reached the model's highest term. The other
+/// rule, at index 0, discards late responses.
 const REJECTED: usize = 1;
 
 /// The application, which writes and reads a register and compacts logs, as the parameters allow.
@@ -46,13 +47,14 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// Maps each index to the terms of the entries reported as committed there (there should be
-    /// only one). Each entry's term maps to the lowest term in which a server reported that entry.
+    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
+    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made, except by persistent clients. Refused proposals count only
-    /// under `RequestOrder::Any`.
+    /// How often each proposal was made. A refused proposal is subtracted again, except under
+    /// `RequestOrder::Any`. Clients that retry at every leader use `asked` instead.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
-    /// Each proposal of a persistent client, with the term of the leader that received it.
+    /// The proposals of clients that retry at every leader (`--persistent`). Each proposal is
+    /// paired with the term of the leader that received it.
     pub asked: BTreeSet<(Proposal<u8>, Term)>,
     /// The tickets of the reads that were requested and not refused.
     pub reads: BTreeSet<Ticket>,
@@ -64,7 +66,8 @@ pub struct View {
     pub transfers: u8,
     /// The sessions of the clients that write.
     pub sessions: BTreeMap<Ticket, Index>,
-    /// The register's history, if clients use sessions. Writers are numbered before readers.
+    /// The register's history, if clients use sessions. In the history, writers have the lowest
+    /// client ids, and readers have the ids after them.
     pub history: Option<History>,
 }
 
@@ -92,7 +95,7 @@ impl View {
                 self.answered(Some(u64::from(clients.commands) + ticket), *reply);
             }
             Output::Refused { request, .. } => match request {
-                // In this mode, each server gets its request only once, even if it refuses.
+                // Keep counting the refused proposal, because this mode never repeats a request.
                 Request::Propose(_) if clients.requests == RequestOrder::Any => {}
                 Request::Propose(entries) => entries.iter().for_each(|entry| self.refused(entry)),
                 Request::Read(reads) => reads.iter().for_each(|(ticket, ())| {
@@ -141,7 +144,7 @@ impl View {
         (0..commands).all(|client| self.has_answer(client))
     }
 
-    /// Whether a reader has received a response. Readers are numbered after writers.
+    /// Whether some reader has received a response. The readers' client ids start at `commands`.
     pub(crate) fn has_read(&self, commands: u8, reads: u8) -> bool {
         (commands..commands.saturating_add(reads)).any(|client| self.has_answer(client))
     }
@@ -213,8 +216,9 @@ impl Clients {
         clients.chain(forged).collect()
     }
 
-    /// The proposals for command `number`, counted from 0. Either a new client opens a session for
-    /// the command, or the previous command's client sends the command in its existing session.
+    /// The proposals that may be made next for command `number`, counted from 0. A command can be
+    /// sent in two ways: a new client opens a session for it, or the client of the previous command
+    /// reuses its own session.
     fn entries_of(&self, view: &View, number: u8) -> Vec<Proposal<u8>> {
         let (ticket, value) = (Ticket::from(number), number + 1);
         let client = client_id(ticket);
@@ -238,7 +242,8 @@ impl Clients {
                 [open].into_iter().chain(next.map(in_session)).collect()
             }
         };
-        // A retry can be delayed until its client has sent the next command.
+        // An answered command may be proposed again once its client has sent the next command. This
+        // models a retry that was delayed in the network.
         let is_followed = || {
             let next = value.checked_add(1).and_then(|next| view.origin(next));
             !self.persistent && next.is_some_and(|origin| origin.sequence > 1)
@@ -264,7 +269,8 @@ impl Clients {
         !self.is_absent(server) && (environment.recovery || process.is_up())
     }
 
-    /// Whether a term is so far ahead of the slowest server that no higher term may begin.
+    /// Whether `term` is at least `ahead_max` above the term of the slowest server. The model then
+    /// allows no campaign for a higher term.
     pub fn is_far_ahead<P>(
         &self,
         environment: &Environment,
@@ -287,7 +293,8 @@ impl Clients {
     }
 }
 
-/// Whether any server has ever led, as shown by the no-op that begins a leader's term.
+/// Whether any server has ever been leader. A past leader is recognised by a no-op on some disk,
+/// because each leader begins its term with a no-op.
 pub fn somebody_has_led<P>(state: &SystemState<P, Clients>) -> bool
 where
     P: Protocol<State = State<Register>, Durable = Durable<Register>> + 'static,
@@ -375,7 +382,7 @@ where
         P: 'static,
     {
         match (predicate, steps::received(action)) {
-            // Servers are numbered from 1, and their ids from 0.
+            // Predicate names count servers from 1, but process ids start at 0.
             ("append-at-2", Some(Message::AppendEntries { .. })) => steps::is_at(action, 1),
             ("append-at-3", Some(Message::AppendEntries { .. })) => steps::is_at(action, 2),
             ("transfer-election", Some(Message::RequestVoteInTransfer { .. })) => true,
@@ -446,7 +453,8 @@ where
                 if let Some(ticket) = next.filter(|_| reads_here && self.may_read(view)) {
                     requests.push((server, Request::Read(vec![(ticket, ())])));
                 }
-                // The target of a transfer campaigns in the next term.
+                // Allow no transfer in the last term, because its target would exceed the bound on
+                // terms by campaigning.
                 let is_last_term = view.last_led(server) >= Some(self.terms);
                 if view.transfers < self.transfers && !is_last_term {
                     let others = (0..self.servers).map(ProcessId).filter(|to| *to != server);
@@ -511,7 +519,8 @@ where
     }
 
     fn told(&self, view: &View, process: ProcessId, output: &Output<Register>) -> Option<View> {
-        // Unbounded terms are renamed, so the view must not record them.
+        // With unbounded terms, the search renumbers the terms in servers and messages. It does not
+        // renumber the view, so the view must not record any term.
         if self.terms == 0 {
             return None;
         }
@@ -542,7 +551,7 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // There is no last term.
+            // Terms are unbounded. Omit the rule `REJECTED`, which needs a highest term.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -580,7 +589,9 @@ where
         }
     }
 
-    /// The keys distinguish the electable servers, and the index and term of each appended command.
+    /// The search merges two states only if their messages have the same keys. These keys keep
+    /// states apart if they differ in vote requests, granted votes, or the commands that were sent
+    /// (including each command's index and term).
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -598,7 +609,8 @@ where
         }
     }
 
-    /// The factor makes a server's term and log outweigh the size of the view.
+    /// Estimates how far a server has advanced, which determines the search order. The search also
+    /// counts the size of the view, so the factor 12 gives the term and the log more weight.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -632,7 +644,8 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // With one campaign at a time, a leader is elected before any term gets far ahead.
+            // Accurate timers need no limit here. Servers campaign one at a time, so a leader is
+            // elected before any term gets far ahead.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

@@ -39,7 +39,7 @@ pub(crate) fn add(clients: &Clients, view: &View, requests: &mut Requests) {
     }
 }
 
-/// One proposal for each command that a server may be given now.
+/// The batch for `server`: one proposal for each command that it may receive in this state.
 fn proposals(
     clients: &Clients,
     view: &View,
@@ -51,7 +51,8 @@ fn proposals(
         _ => None,
     });
     if clients.proposals > 0 {
-        // A command is sent either in a new session or in the previous command's session.
+        // `requests` may offer the same command twice: through a new session and through the
+        // previous command's session. Keep only one proposal per command.
         let value = |proposal: &&Proposal<u8>| match **proposal {
             Proposal::OpenSession { ticket, .. } => ticket + 1,
             Proposal::Command { command, .. } => command.into(),

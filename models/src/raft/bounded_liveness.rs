@@ -74,7 +74,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ),
     ];
     if parameters.reads > 0 {
-        // The number of reads is bounded, so eventually none is pending.
+        // Clients make finitely many reads, so it suffices to check that eventually none is
+        // pending.
         properties.push(claim(
             ANSWERS_READS,
             Condition::eventually_always(|_: &Model<P>, state: &ModelState<P>| {

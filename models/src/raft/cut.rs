@@ -41,7 +41,8 @@ impl<P: AnyRaft> Served<P> for Clients {
 
     fn answer(&self, _: Access, output: &Output<Register>) -> Option<Answer> {
         match output {
-            // This must be the write, because earlier entries were committed before the partition.
+            // The committed entry must be the client's write, because all earlier entries were
+            // committed before the partition.
             Output::Committed { .. } => Some(Answer::Written),
             Output::Answered { reply: 0, .. } => Some(Answer::Initial),
             Output::Answered { .. } => Some(Answer::Other),
@@ -90,7 +91,8 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     });
     system.renumbered(
         state,
-        // A message across the partition never arrives, so it uses its sender's renaming.
+        // A message that crosses the partition never arrives, so its terms can be renamed like
+        // those of its sender.
         |server| &names[usize::from(is_beyond(server))],
         |process, names| T::renamed_process(process, &mut |kind, term| names.name(kind, term)),
         |message, names| T::renamed_message(message, &mut |kind, term| names.name(kind, term)),

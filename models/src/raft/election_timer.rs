@@ -1,8 +1,8 @@
 //! Checks which deliveries restart the election timer (Figure 2, "Rules for Servers").
 //!
-//! The models have no clock, so a restart changes no state. Accurate timers simply assume that a
-//! leader's heartbeats keep its followers from campaigning. This property checks that the code
-//! agrees.
+//! The models have no clock, so restarting a timer does not change the state. A model with accurate
+//! timers simply assumes that a leader's heartbeats keep its followers from campaigning. This
+//! property checks that the implementation restarts the timer as assumed.
 
 use quorate::protocol::Effect;
 use quorate::raft::{Message, Register, Role, State, Timer};
@@ -21,8 +21,8 @@ properties! {
         title "The election timer restarts exactly when Figure 2 says so";
 }
 
-/// The timer property, if the instance has heartbeats. The property tries every message in flight,
-/// which is too slow if obsolete messages stay in the network.
+/// Returns the timer property if the instance has heartbeats and discards obsolete messages. The
+/// check delivers every message in flight, so it would be too slow with obsolete messages.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
     (parameters.heartbeats && parameters.forgets_spent)

@@ -32,7 +32,8 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
-/// The keep-alive to send before `message`, or `None` if `message` cannot be long.
+/// The keep-alive that the receiver sees while a large `message` is still arriving. Returns `None`
+/// for a message that is always small.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::AppendEntries { entries, .. } if entries.is_empty() => None,
@@ -162,7 +163,8 @@ impl Declaration for RaftEntry {
             settles,
             ..
         } = &parameters.added;
-        // With `--settles`, heartbeats start no later than stabilisation.
+        // `--settles` turns heartbeats on once the system stabilises, so validate the other
+        // parameters as if heartbeats were enabled.
         let mut released = parameters.released.clone();
         released.heartbeats |= settles.settles;
         released.validate()?;
@@ -197,7 +199,7 @@ impl Declaration for RaftEntry {
         let protocol = move |parameters: &Parameters| {
             let mut raft =
                 mutant.map_or_else(|| unmutated(parameters), |it| it.protocol(parameters));
-            // A mutant's own rewriting of the effects takes precedence.
+            // Keep-alives use the `effects` hook, so omit them if a mutant already uses that hook.
             if keep_alives && raft.effects.is_none() {
                 raft.effects = Some(|_, _, effects| announce(effects, keep_alive));
             }
@@ -241,7 +243,7 @@ impl Declaration for RaftEntry {
     }
 
     fn liveness_assumptions(parameters: &All<Self>) -> Vec<String> {
-        // Each server may lose one election.
+        // Reserve enough terms for each server to lose one election, and one more for the winner.
         let own = format!(
             "--terms-left {} --heartbeats true",
             parameters.servers.saturating_add(1)
@@ -330,7 +332,7 @@ impl Declaration for RaftEntry {
     }
 }
 
-/// Adds the sizes that every model of Raft has.
+/// Extends the description of an instance with the bounds that all Raft models share.
 pub(crate) fn with_workload(sizes: Sizes<'_>) -> Sizes<'_> {
     sizes
         .main("terms", "term")
@@ -340,7 +342,7 @@ pub(crate) fn with_workload(sizes: Sizes<'_>) -> Sizes<'_> {
         .other("transfers", "transfer")
 }
 
-/// The free-play settings that all Raft models share.
+/// The settings that all Raft models share for free play, the Explorer mode with lifted bounds.
 pub(crate) fn play(parameters: &Value) -> Play {
     let commands = match parameters["proposals"] == 0 {
         true => REQUESTS.into(),

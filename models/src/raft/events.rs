@@ -70,7 +70,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // The Figure 8 instance has short FIFO links, and a set network allows all of its runs.
+    // Match a set network as if it had short FIFO links, like the Figure 8 instance. A set network
+    // allows every run of such links, so it must reach the same events.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -326,7 +327,8 @@ fn installs<P: AnyRaft>(
     holds: impl Fn(&Log<u8>, Position) -> bool,
 ) -> bool {
     both(before, now).is_some_and(|(before, now)| {
-        // A server compacts only committed entries, so it received any snapshot beyond them.
+        // A snapshot beyond the old commit index must have come from the leader, because a server
+        // compacts only committed entries.
         let snapshot = now.log.before();
         snapshot.index > before.commit && holds(&before.log, snapshot)
     })

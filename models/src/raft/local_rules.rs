@@ -33,7 +33,8 @@ properties! {
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let limits = parameters.replicates.then(|| super::limits(parameters));
     let mut properties = Vec::from_iter(limits.map(queues::within));
-    // This property tries every message in flight, which is too slow with obsolete messages.
+    // This check delivers every message in flight. It is fast enough only if the model discards
+    // obsolete messages.
     if (parameters.transfers > 0 || parameters.pre_vote) && parameters.forgets_spent {
         let condition = scoped::deliveries(All, votes_for_up_to_date_logs);
         properties.push(Property::holds(ELECTION_RESTRICTION, condition));
@@ -83,8 +84,9 @@ fn marks_only_committed_entries<P: AnyRaft>(process: &Process<P>) -> bool {
     (process.state()).is_none_or(|state| state.log.committed() <= state.commit)
 }
 
-/// Whether replaying `other`'s log gives `server`'s state, provided that the log has the entries.
-/// This checks a snapshot's contents even while no other server has the same commit index.
+/// Whether `server`'s state machine equals the result of replaying `other`'s log up to `server`'s
+/// commit index. Returns true if `other` has compacted its log or has committed fewer entries. The
+/// replay verifies a snapshot's contents even if no two servers have the same commit index.
 fn replays<P: AnyRaft>(server: &Process<P>, other: &Process<P>) -> bool {
     let has_entries = |(server, other): &(&State<Register>, &State<Register>)| {
         other.log.before().index == 0 && other.commit >= server.commit
@@ -101,7 +103,8 @@ fn replays<P: AnyRaft>(server: &Process<P>, other: &Process<P>) -> bool {
         })
 }
 
-/// Responses to an earlier round may predate the read, and so confirm nothing (thesis §6.4).
+/// Whether each new read waits for a heartbeat round that had not begun when the read arrived. A
+/// response to an earlier round may predate the read, so it confirms nothing (thesis §6.4).
 fn reads_wait_for_new_rounds<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> bool {
     (leading(before).zip(leading(now))).is_none_or(|((_, before), (_, now))| {
         let mut new = now.reads.iter().filter(|read| !before.reads.contains(read));

@@ -20,7 +20,8 @@ use crate::logs::goals::{SERVES, SETTLES};
 use crate::mutant::{self, Mutated, instead, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
+/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
+/// injects its bug through the `Mutated` wrapper.
 pub type MutatedRaft = Mutated<Raft<Register, &'static dyn Rules>>;
 
 /// The correct protocol. It has the same type as its mutants, so generic code is compiled once.
@@ -313,8 +314,8 @@ wrong_rule!(
     }
 );
 
-/// A server never adopts a higher term, but votes once in any higher term. Its response carries its
-/// own old term, so no leader is elected.
+/// A server never adopts a higher term. It still grants one vote to a candidate with a higher term,
+/// but the response carries the voter's old term. No leader is therefore elected.
 #[derive(Clone, Copy, Debug)]
 struct NeverAdoptsTerm;
 
@@ -353,7 +354,8 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server rejects a stale leader's request as if it were current, and echoes the read round.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response looks
+/// like a confirmation of read round 1 in the server's current term.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {
@@ -459,7 +461,7 @@ fn tells_once(before: &State<Register>, _: &State<Register>, effects: Effects) -
     }
 }
 
-/// A pre-candidate that becomes a candidate does not force its new term and vote.
+/// A pre-candidate becomes a candidate without forcing its new term and vote to disk.
 fn campaigns_lazily(before: &State<Register>, now: &State<Register>, effects: Effects) -> Effects {
     match (&before.role, &now.role) {
         (Role::PreCandidate { .. }, Role::Candidate { .. }) => {
@@ -536,7 +538,8 @@ fn unsent(mut effects: Effects, is_unsent: fn(&Message<Register>) -> bool) -> Ef
     effects
 }
 
-/// A follower that has missed the commit index, or has restarted, never applies the last entry.
+/// A leader omits the commit index from its heartbeats. If a follower has missed the commit index
+/// or has restarted, it never applies the last entry.
 fn heartbeats_without_commit(
     _: &State<Register>,
     _: &State<Register>,

@@ -11,7 +11,8 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// Copies each message once per term from 0 to the highest in `sent`. No sender is in term 0.
+/// Returns a copy of each message for every term from 0 to the highest term in `sent`. Term 0 is
+/// lower than the term of any real sender.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {
@@ -29,7 +30,7 @@ pub fn with_other_terms(
     renamed.unique().collect()
 }
 
-/// The place in which a term occurs.
+/// Distinguishes a current term from the term of a log entry.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// The current term of a server or a message.

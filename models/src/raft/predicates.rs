@@ -17,8 +17,8 @@ pub(crate) trait RaftOf<M: StateMachine>:
 }
 impl<M: StateMachine, P: Protocol<State = State<M>, Durable = Durable<M>>> RaftOf<M> for P {}
 
-/// Maps each index to the terms of the entries that were reported as committed there. Each entry's
-/// term maps to the lowest term in which a server reported that entry.
+/// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only the
+/// lowest reporting term is kept. In a correct run, each index has just one entry.
 pub(crate) type Committed = BTreeMap<Index, BTreeMap<Term, Term>>;
 
 /// Records an output that reports an election or committed entries.
@@ -123,8 +123,8 @@ pub(crate) fn log_terms_grow<M: StateMachine, P: RaftOf<M>>(process: &Process<P>
     std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
-/// Whether the logs never again have the same term at an index after their first differing entry.
-/// Compacted entries are ignored.
+/// Checks Log Matching. After the first index at which the logs differ, and at that index itself,
+/// their entries must have different terms. Compacted entries are ignored.
 fn match_up<C: Eq>(one: &Log<C>, other: &Log<C>) -> bool {
     let compacted = one.before().index.max(other.before().index);
     let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);
@@ -183,7 +183,8 @@ pub(crate) fn answers_are_durable<M: StateMachine, P: RaftOf<M>>(
         } => {
             durable.term > *term || durable.term == *term && durable.voted_for == Some(envelope.to)
         }
-        // A leader of a later term may have replaced the acknowledged entries.
+        // Check the log only if the sender is still in `term`, because a later leader may have
+        // replaced the acknowledged entries.
         Message::Appended { term, matched, .. } => {
             durable.term > *term || durable.term == *term && durable.log.last().index >= *matched
         }

@@ -1,7 +1,7 @@
 //! Conditions that a Raft step must satisfy to send each message or produce each output.
 //!
-//! These properties restate the paper without [`quorate::raft::Rules`], so they expose a wrong
-//! step at once, long before it violates a property of Figure 3.
+//! These properties restate the paper's rules independently of [`quorate::raft::Rules`]. They catch
+//! a wrong step immediately, long before it leads to a violation of Figure 3.
 
 use quorate::protocol::{Effect, Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
@@ -108,7 +108,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
 }
 
 /// Whether the servers that satisfy `has` are a majority of the voters. During joint consensus,
-/// they must also be a majority of the next voters. The membership may change within the step.
+/// they must also be a majority of the next voters. The step may change the membership, so a quorum
+/// of either the old or the new membership counts.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,
@@ -122,7 +123,8 @@ fn is_quorum<M: StateMachine, P: Server<M>>(
     })
 }
 
-/// Whether `log` has the entries in `sent` after `previous`, ignoring compacted entries.
+/// Whether `log` contains the position `previous`, followed by the entries in `sent`. Compacted
+/// entries count as present.
 fn has<C: Eq>(log: &Log<C>, previous: Position, sent: &Entries<C>) -> bool {
     let is_at = |index, term| index < log.begin().index || log.term(index) == Some(term);
     is_at(previous.index, previous.term)
@@ -206,7 +208,8 @@ fn is_elected<M: StateMachine, P: Server<M>>(
     }
 }
 
-/// The leader's knowledge of a server: its match index and its latest read round.
+/// The highest match index and read round that `server` has reported to the leader, including any
+/// report received in `step`.
 fn reported<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     server: ProcessId,
@@ -227,7 +230,8 @@ fn reported<M: StateMachine, P: Server<M>>(
 
 fn sends_what_it_has<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) -> bool {
     let (before, after) = (step.before, step.after);
-    // A removed leader steps down after its last messages.
+    // Fall back to the role before the step, because a removed leader sends its last messages in
+    // the step in which it steps down.
     let leader = leader(after).or(leader(before).filter(|_| before.term == after.term));
     let is_round = |round: &u64| leader.is_some_and(|leader| *round == leader.round);
     step.sent().all(|(to, message)| match message {
@@ -299,7 +303,8 @@ fn responds_truthfully<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>
         };
         match response {
             Message::Appended { matched, round, .. } => {
-                // Committed entries are in every later leader's log.
+                // The follower may acknowledge entries that match the request. It may also
+                // acknowledge its committed entries, because every later leader has them.
                 let is_shown = previous.zip(sent).is_some_and(|(previous, sent)| {
                     has(log, previous, sent) && *matched <= previous.index + sent.len() as Index
                 });

@@ -115,7 +115,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // A set network without drops keeps every response. Only a buffered disk exposes a lazy write.
+    // Check the durability of responses in two cases. A set network without drops keeps every
+    // response for inspection. A buffered disk is the only kind that exposes an unforced write.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(

@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 /// The facts that the Explorer shows for the running server `me`, including its disk.
 pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -> Vec<Fact> {
     let role = match &state.role {
-        // The leader's indices are shown below the log.
+        // Omit the leader's fields here, because `matchIndex` and `nextIndex` appear below the log.
         Role::Leader(_) => "leader".to_owned(),
         role => words(role),
     };
@@ -64,7 +64,7 @@ pub fn facts_on_disk<M: StateMachine>(durable: &Durable<M>) -> Vec<Fact> {
     vec![Fact::new("log", log).meaning("The log on disk, which the server recovers (Figure 2).")]
 }
 
-/// A server's display number, consistent with the other output.
+/// A server's display name. Servers are numbered from 1, as in all other output.
 fn server(id: ProcessId) -> String {
     format!("server {}", id.index() + 1)
 }

@@ -1,7 +1,7 @@
-//! Raft's progress if only the first server campaigns, and its election timer may fire at any time.
+//! Liveness of Raft when only the first server campaigns. Its election timer may fire at any time.
 //!
-//! The bound on terms ends the candidate's retries. Its last election must then succeed, so these
-//! properties apply only if the faults leave it a majority of votes.
+//! Terms are bounded, so the candidate cannot retry forever and must win its last election. These
+//! properties therefore apply only if it gets a majority of the votes despite all faults.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::Role;
@@ -33,8 +33,8 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
-    // Followers without election timeouts never stop believing in a leader, and a transfer makes
-    // another server campaign.
+    // These features do not work with a single candidate. With the first two, a follower needs its
+    // own election timeout to give up on an old leader. A transfer makes a second server campaign.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()

@@ -1,14 +1,17 @@
 //! Obsolete (spent) messages, whose delivery can no longer have any effect. Models discard them,
 //! and each search [checks](crate::system::System::check_forgetting) that this is sound.
 //!
-//! Terms never decrease, even across a crash. Once a server has reached a later term, a message is
-//! therefore permanently obsolete, and causes no new response.
+//! Terms never decrease, even across a crash. A message that is obsolete because of its old term
+//! therefore stays obsolete, and causes no new response.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 
-/// Whether a response has no effect on a server whose durable term is `term`. Such a response has
-/// an earlier term, conveys only its term, or is a vote for a server that is no longer a candidate.
+/// Whether `message` is a response that can no longer affect its receiver. `knows` is the
+/// receiver's volatile state, and `term` is its durable term.
+///
+/// A response is late if it has an earlier term. A response in the receiver's own term is late if
+/// it conveys nothing but that term, or if it is a vote and the receiver's campaign is over.
 pub fn is_late<M: StateMachine>(
     message: &Message<M>,
     knows: Option<&State<M>>,
@@ -36,8 +39,8 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with this disk will always reject a request. The rejection has no effect on the
-/// sender as long as there is no later term.
+/// Whether a server with the disk `durable` will always reject `request`. The rejection can affect
+/// the sender only by revealing a term above the sender's own.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

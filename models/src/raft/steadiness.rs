@@ -48,7 +48,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // If two of three servers follow the leader, the third cannot win a pre-vote.
+    // The property is checked for at most three servers. If two of them support the leader, the
+    // third cannot win a pre-vote.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0
@@ -84,8 +85,9 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// The leader that a majority follows. `None` if another server is in a later term, or has received
-/// or may receive a pre-vote.
+/// The leader that a majority follows, provided that no rival threatens it. A rival is a server
+/// that is in a later term, holds another server's vote or pre-vote, or may get one through a
+/// message in flight.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

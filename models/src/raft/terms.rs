@@ -22,8 +22,9 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// Renames terms canonically. The past terms of entries get the lowest numbers, in order. Stale
-/// messages get the next number, and the servers' current terms follow.
+/// Renumbers the terms of `state` canonically. The lowest numbers go to the entry terms that all
+/// servers have left, in order. All stale messages share the next number. The servers' current
+/// terms come after that.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -39,7 +40,8 @@ pub fn raised<P: AnyRaft>(
     model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
 }
 
-/// Like `canonical`, but caps gaps at `gap_max`. A cap of 0 keeps only the order, which is unsound.
+/// Like `canonical`, but leaves at most `gap_max` unused numbers between successive terms. With
+/// `gap_max` 0, only the order of the terms is kept, which is unsound.
 pub fn canonical_with_gaps<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -50,7 +52,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// The reserved kind that marks a participating server's term. The marker itself is not renamed.
+/// A `Number` pairs a term with a tag, normally its `Kind`. This extra tag marks the current term
+/// of a server that is up or may recover. Such pairs guide the renaming, but are not renamed.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.
@@ -153,7 +156,8 @@ impl Terms {
 
     /// The canonical renaming of these terms, with gaps capped at `gap_max`.
     pub fn names(self, gap_max: Term) -> Names {
-        // If no server participates any more, only the order of the terms matters.
+        // If every server is permanently down, there is no current term. Only the relative values
+        // of the terms matter then, so start from the lowest one.
         let lowest = self.current.first().or(self.all.first());
         let lowest = lowest.copied().unwrap_or(0);
         let past: Vec<Term> = self.of_entries.range(..lowest).copied().collect();
@@ -168,7 +172,8 @@ impl Terms {
     }
 }
 
-/// The terms that `visit` passes to a renaming, with their kinds.
+/// Collects the terms in a value, with their kinds. `visit` must apply the given renaming to the
+/// value. That renaming records each term and leaves it unchanged.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut terms = BTreeSet::new();
     visit(&mut |kind, term| {
@@ -183,7 +188,7 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
 pub(super) struct Names {
     /// The entry terms that are below every server's current term, in ascending order.
     past: Vec<Term>,
-    /// The canonical values of all other terms, except those of stale messages.
+    /// The canonical value of each term from the lowest current term upwards.
     names: BTreeMap<Term, Term>,
 }
 

@@ -29,7 +29,8 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     }
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
-    // An accurate heartbeat fires once the network is empty, and resends any lost message.
+    // A transfer must succeed if the leader waits for more heartbeats than there are lost messages.
+    // With accurate timers, each heartbeat waits for an empty network and resends what was lost.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;
@@ -72,7 +73,8 @@ fn a_server_takes_over<P: AnyRaft>(
     })
 }
 
-/// Whether this step abandons no transfer, and has no election timeout after the first election.
+/// Checks that a step shows no sign of a failed transfer. A leader must not abandon a transfer, and
+/// no election timer may fire once the first leader has been elected.
 fn is_handed_over<P: AnyRaft>(
     _: &Model<P>,
     state: &ModelState<P>,

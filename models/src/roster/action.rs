@@ -23,7 +23,8 @@ pub(super) enum Action {
     Relocate,
 }
 
-/// The kind and description of `action`. The caller derives `message` and `change` from the state.
+/// The kind and description of `action`. `message` names the delivered message, and `change`
+/// describes the requested change. Each is used only if the action is of that kind.
 pub(super) fn describe(action: Action, message: &str, change: &str) -> (ActionKind, String) {
     let at = |kind, node: ProcessId, verb: &str| (kind, format!("node {} {verb}", node.0));
     match action {

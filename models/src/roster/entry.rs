@@ -79,7 +79,7 @@ impl Declaration for RosterEntry {
 
     fn free_play(_: &About, _: &Value) -> FreePlay {
         let mut play = FreePlay::default();
-        // This model has its own environment, in which crashes plus drops must fit in one byte.
+        // This model adds up crashes and drops in a `u8`, so their limits must total less than 256.
         play.fixed = "--commands 6 --crashes 120 --drops 120 --recovery true".into();
         play.limits = "The client makes 6 writes, and the operators make the changes in \
                        --operators. Nodes crash up to 120 times, connections break up to 120 \

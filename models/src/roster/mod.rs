@@ -4,9 +4,9 @@
 //! [`Coordinator`](quorate::roster::Coordinator) and the Raft server of a real node, with all
 //! extensions. Addresses and disks decide which connections exist, and messages need a connection.
 //!
-//! The model makes three assumptions that [`membership`](crate::membership) does not. Disks are
-//! atomic. A connection is made as soon as it is possible. A timer fires only when no message is in
-//! flight, and an election timer only at a node that no leader reaches.
+//! The model makes three assumptions that [`membership`](crate::membership) does not. First, disk
+//! writes are atomic. Second, nodes connect as soon as they can. Third, timers are accurate: they
+//! fire only when no message is in flight, and a node campaigns only if no leader can reach it.
 
 mod action;
 pub mod entry;

@@ -74,7 +74,8 @@ impl Rules for KeepsOldConnections {
         made.peer_address == now.peer_address
     }
 
-    /// The confirmation of the leader's own move would hide this bug.
+    /// Also skips the confirmation of address changes. Otherwise a leader would wait until its own
+    /// new address is confirmed, which would hide this bug.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -87,7 +88,8 @@ impl Rules for CountsOutbound {
         has_outbound
     }
 
-    /// The confirmation of the leader's own move would hide this bug.
+    /// Also skips the confirmation of address changes. Otherwise a leader would wait until its own
+    /// new address is confirmed, which would hide this bug.
     fn confirms_move(&self) -> bool {
         false
     }

@@ -22,7 +22,8 @@ impl World {
         self.processes().find(|(_, it)| it.listens_at == *address)
     }
 
-    /// A node can bind only the address that the cluster last assigned to it, which must be usable.
+    /// Whether `node` can listen on `address`. The address must be the node's entry in the current
+    /// roster, must be usable, and must be free.
     pub(super) fn can_bind(&self, node: ProcessId, address: &Address) -> bool {
         self.roster.address(node) == Some(address)
             && !is_wrong(address)
@@ -83,7 +84,8 @@ impl Cluster {
         connections.retain(|(from, to), connection| {
             let keeps = |node: ProcessId, route: &Route| {
                 world.process(node).is_some_and(|Process { peering, .. }| {
-                    // The last messages from and to a removed node are still delivered.
+                    // Keep a connection with a removed node open until its last messages are
+                    // delivered.
                     let is_over = connection.messages.is_empty();
                     peering.keeps(&self.rules, route)
                         && !(is_over && peering.roster().is_removed(route.peer))
@@ -94,7 +96,8 @@ impl Cluster {
         world.connections = connections;
     }
 
-    /// Rebinds the listener of `node` if it has moved and can bind. Stops `node` if it was removed.
+    /// Makes `node` act on its own roster. If its address has changed, it listens on the new
+    /// address when possible. If it was removed, it stops once its messages are delivered.
     fn follow_roster(&self, world: &mut World, node: ProcessId) -> Option<()> {
         let roster = world.process(node)?.peering.roster();
         if roster.is_removed(node) {
@@ -111,7 +114,7 @@ impl Cluster {
         self.update(world, node, |process| process.listens_at = address)
     }
 
-    /// Dials, and exchanges hellos and greetings.
+    /// Tries to open a connection from node `from` to node `to`, including the handshake.
     fn dial(&self, world: &mut World, from: ProcessId, to: ProcessId) -> Option<()> {
         let rules = &self.rules;
         let caller = &world

@@ -11,7 +11,7 @@ use super::machine::{Machine, Server};
 /// The sender of a request for a change.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(super) enum Caller {
-    /// The operator who makes the changes before the search.
+    /// The operator who makes the `--before` changes while the initial state is built.
     Preparation,
     /// The operator with this number.
     Operator(usize),
@@ -27,7 +27,8 @@ pub(super) enum Host {
     Empty,
     Stopped(Store),
     Running(Process),
-    /// The node was removed or refused, or has yielded. It never runs again.
+    /// The node never runs again. It was removed, was refused by the cluster, or stopped itself
+    /// because a peer knows it by another disk.
     Retired,
 }
 

@@ -1,4 +1,4 @@
-//! The parameters of the model, and the language of its operators.
+//! The parameters of the model, and the parser for the membership changes that they list.
 
 use std::net::SocketAddr;
 
@@ -101,7 +101,7 @@ impl Default for Parameters {
 
 const NONE: &str = "none";
 
-/// The parameters that are written as text.
+/// The parsed form of the string-valued parameters.
 #[derive(Clone, Debug)]
 pub(super) struct Scenario {
     pub(super) before: Vec<Change>,
@@ -110,7 +110,7 @@ pub(super) struct Scenario {
     pub(super) wipes: ProcessSet,
 }
 
-/// The kinds of addresses. The port of an address is the kind plus a number.
+/// The kinds of addresses. Each discriminant is the first port of that kind's range.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Place {
     First = 100,

@@ -28,8 +28,8 @@ properties! {
     ACKNOWLEDGES = "a further write is acknowledged";
 }
 
-/// An addition records the member, makes it a learner, binds its disk, and enters and leaves joint
-/// consensus.
+/// The maximum number of roster updates for one change. Adding a member takes five: record the
+/// member, make it a learner, register its disk, enter joint consensus, and leave joint consensus.
 const UPDATES_PER_CHANGE: usize = 5;
 
 pub(super) fn claimed(model: Cluster) -> Claimed<Cluster> {
@@ -95,7 +95,8 @@ fn fairness() -> Vec<Fairness<Cluster>> {
     ]
 }
 
-/// Whether the preparation succeeded. If it did not, the search would check the wrong scenario.
+/// Whether the first write and all `--before` changes succeeded while the initial state was built.
+/// If they did not, the search would check the wrong scenario.
 fn is_prepared(model: &Cluster, world: &World) -> bool {
     world.client.acknowledged.includes(Written(1)) && world.prepared == model.scenario.before.len()
 }
@@ -128,11 +129,13 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The committed membership, plus each node's latest membership if that may still take effect.
+/// The memberships that are in effect or may take effect. These are the committed membership and
+/// the latest membership of each node whose log goes beyond the committed roster.
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
-    // A node that has restarted has not applied its log yet, so the entries are counted too.
+    // Keep the nodes that are ahead of the committed roster. Count unapplied updates towards a
+    // node's version, because a restarted node has not applied its log yet.
     let current = current.filter(move |raft| {
         let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
         let entries = entries.flat_map(|(.., entries)| entries);
@@ -176,14 +179,15 @@ fn addresses_are_usable(_: &Cluster, world: &World) -> bool {
     Published.has_quorum(world.roster.membership, Purpose::Election, usable)
 }
 
-/// The members that are up on their own disks, at the addresses that the cluster has for them.
+/// The running members that have their original disks and listen on their addresses in the roster.
 fn reachable(world: &World) -> ProcessSet {
     let up = world.originals();
     let up = up.filter(|(node, it)| world.roster.address(*node) == Some(&it.listens_at));
     up.map(|(node, _)| node).collect()
 }
 
-/// During a change, this needs a majority of both the old and the new voters.
+/// Whether the reachable members form a quorum. During a change, they must be a majority of both
+/// the old and the new voters.
 fn has_majority(model: &Cluster, world: &World) -> bool {
     let up = reachable(world);
     memberships(model, world).all(|it| Published.has_quorum(it, Purpose::Election, up))
@@ -197,7 +201,8 @@ fn keeps_majority(model: &Cluster, world: &World) -> bool {
         || has_majority(model, world)
 }
 
-/// A change of leader may make an operator repeat an update.
+/// Whether the number of roster updates is within its bound. Each fault allows one extra update,
+/// because a change of leader may make an operator repeat an update.
 fn has_few_updates(model: &Cluster, world: &World) -> bool {
     let changes = model.scenario.operators.iter().flatten().count() + model.scenario.before.len();
     let faults = world.faults;

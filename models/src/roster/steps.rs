@@ -14,8 +14,9 @@ use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
 use super::world::{Client, Cluster, Faults, World, ids, intern};
 
-/// The step limit for each stage of the preparation. Nodes that cannot reach each other never
-/// become idle, so the search then begins in the state at the limit.
+/// The step limit for each stage of building the initial state. A stage normally ends when all
+/// nodes are idle, but nodes that cannot reach each other never become idle. The stage then ends at
+/// this limit.
 const PREPARATION_MAX: usize = 1 << 12;
 
 impl Model for Cluster {
@@ -129,7 +130,9 @@ impl Cluster {
         }
     }
 
-    /// If there are several founders, a wiped founder fails its introduction and so never starts.
+    /// Whether a wiped node starts without asking the leader to admit it. It does so with
+    /// `--forced`, or if it founded the cluster alone. If there were several founders, a wiped
+    /// founder fails the start-up handshake with the others and never runs.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -260,7 +263,8 @@ impl Cluster {
         self.send(world, node, sent.unwrap_or_default());
     }
 
-    /// The minimum timeouts of all followers without a leader expire before any election timeout.
+    /// Fires the election timer of `candidate`. The minimum election timeout always expires
+    /// earlier, so it is fired first at every follower that has lost contact with its leader.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();
@@ -271,7 +275,8 @@ impl Cluster {
         self.step(world, candidate, Input::Timeout(Timer::Election));
     }
 
-    /// A caller that is turned away gets no response, and therefore retries.
+    /// Submits `change` to the leader. If the leader cannot take the request, the model records no
+    /// response, so the caller retries.
     fn request(&self, world: &mut World, leader: ProcessId, change: Change, caller: Caller) {
         self.update(world, leader, |process| {
             (process.coordinator).on_request(&self.rules, change, caller)
@@ -341,7 +346,8 @@ impl Cluster {
 
     /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
-        // A proposal that Raft refuses changes nothing, and is decided again after the next step.
+        // Repeat until no node changes. If Raft refuses a coordinator's proposal, nothing changes,
+        // and the coordinator tries again after the next step.
         loop {
             self.note_roster(world);
             self.reconnect(world);
@@ -386,7 +392,7 @@ impl Cluster {
         match decision {
             Decision::Propose(update) => self.step(world, node, propose(Err(update))),
             Decision::Respond(caller, result) => self.respond(world, caller, &result, roster),
-            // The caller retries.
+            // Any other decision leaves the caller without a response, so the caller retries.
             _ => {}
         }
     }
@@ -404,7 +410,8 @@ impl Cluster {
                 if let (Ok(_), Change::SetAddress { node, address }) =
                     (result, self.change_of(world, caller))
                 {
-                    // Only faults that lose or rewrite stores can undo what a majority has stored.
+                    // Check that a majority has stored the new address. Skip the check after a wipe
+                    // or a relocation, because those faults can erase a stored address.
                     let is_intact = world.faults.wiped.is_none() && !world.faults.has_relocated;
                     let informed = world.nodes_that_know(node, &address);
                     world.has_reported_early |= is_intact
@@ -422,8 +429,8 @@ impl Cluster {
     }
 }
 
-/// Acknowledges the client's write once its leader has applied it. Also notes the writes that a
-/// node which has not joined yet will have to store.
+/// Acknowledges the client's write once the leader has applied it. Also copies the acknowledged
+/// writes to `before_joining` for every node that has not joined yet.
 fn acknowledge(world: &mut World) {
     if let Some((leader, term)) = world.client.waits_for {
         let leader = world

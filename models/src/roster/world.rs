@@ -14,7 +14,8 @@ use super::machine::{Machine, Server, Written};
 use super::node::{Host, Process};
 use super::parameters::{IDS, Parameters, Place, Scenario};
 
-/// The same limit as in a real node. No log of the model reaches it.
+/// The number of entries that a learner may lack when it is promoted. Real nodes use the same
+/// limit. The model's logs never get this long.
 const LAG_MAX: u64 = 1 << 10;
 
 pub(super) fn ids() -> impl Iterator<Item = ProcessId> {
@@ -44,7 +45,7 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The latest committed roster, with the addresses of a relocation that is pending.
+    /// The latest committed roster. While a relocation is pending, it has the new addresses.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.
@@ -60,7 +61,7 @@ pub(super) struct World {
     pub(super) faults: Faults,
 }
 
-/// A connection carries messages from the node that has dialled it.
+/// A one-way connection from the dialling node to the listening node.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(super) struct Connection {
     /// The route according to the dialling node.
@@ -127,7 +128,7 @@ impl World {
         ids().filter(knows).collect()
     }
 
-    /// The disk that a node creates now.
+    /// The identity of the disk that `node` would create in this state. It changes after a wipe.
     pub(super) fn new_disk(&self, node: ProcessId) -> Incarnation {
         disk(node, self.faults.wiped == Some(node))
     }

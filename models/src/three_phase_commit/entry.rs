@@ -25,7 +25,7 @@ use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Titles};
 use crate::{atomic_commit, cost};
 
-/// The published rules with the mutants' type, so that generic code is compiled only once.
+/// The correct rules. They have the same type as a mutant's, so generic code is compiled once.
 const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of three-phase commit.

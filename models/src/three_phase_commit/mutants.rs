@@ -11,7 +11,8 @@ use super::{properties, protocol};
 use crate::atomic_commit;
 use crate::mutant::{self, Mutated, unforced, wrong_rule};
 
-/// The type of all mutants. `dyn Rules` injects wrong rules, and `Mutated` injects all other bugs.
+/// The protocol type that all mutants share. A mutant either overrides a method of `Rules`, or
+/// injects its bug through the `Mutated` wrapper.
 pub type MutatedThreePhaseCommit = Mutated<ThreePhaseCommit<&'static dyn Rules>>;
 
 /// A mutant of three-phase commit.

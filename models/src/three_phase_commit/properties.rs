@@ -99,7 +99,8 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // Aborts are written lazily. Without agreement, a process may thus abort, crash, then commit.
+    // Skip stability if agreement may fail and a crash can lose unforced records. A process could
+    // then abort, lose its unforced abort record in a crash, and commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
@@ -212,11 +213,12 @@ fn is_expected(parameters: &Parameters, claim: &str) -> Option<bool> {
 pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
-    // Without failures and aborts, no message needs to be resent.
+    // Timers need fairness only with failures or aborts. Otherwise no message has to be resent.
     let fails = environment.crashes > 0 || environment.drops > 0 || environment.partitions > 0;
     let aborts = parameters.aborts || parameters.requests == RequestOrder::Any;
     if environment.timers != Timers::Never && (fails || aborts) {
-        // Accurate timers fire only when the system is idle, so one can starve the others.
+        // Timers need strong fairness. An accurate timer is enabled only while the system is idle,
+        // so one timer can repeatedly disable another by firing first.
         fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()
@@ -249,7 +251,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // The instance `actor-model` was released with this name.
+        // The instance `actor-model` keeps the plain property name for backward compatibility.
         AGREEMENT
     } else {
         AGREEMENT_ERRING
@@ -266,8 +268,8 @@ fn is_atomic(parameters: &Parameters) -> Option<bool> {
         OnFailure::Terminate => Some(!errs),
         OnFailure::DecideAlone if errs => Some(false),
         OnFailure::DecideAlone if !crashes => Some(true),
-        // A violation needs a crash to interrupt a broadcast to at least two participants. That
-        // cannot happen on a set network.
+        // Atomicity fails only if a crash interrupts a broadcast, so that one participant gets the
+        // message and another does not. That cannot happen on a set network.
         OnFailure::DecideAlone => {
             let is_cut_short = environment.network != NetworkKind::Set;
             let is_noticed = environment.timers == Timers::Accurate;
@@ -315,9 +317,9 @@ pub fn none_uncertain<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P
     })
 }
 
-/// A participant promises to commit a transaction only if it was working on it.
+/// Checks that a participant votes Yes on a transaction only if it was working on that transaction.
 fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
-    // Recovery only restores earlier promises.
+    // Skip crashes and recoveries. A recovery only restores earlier Yes votes.
     let (Some(before), Some(now)) = (before.state(), now.state()) else {
         return true;
     };

@@ -86,7 +86,8 @@ fn meaning<P: AnyTwoPhaseCommit>(event: &Event<P>) -> Option<Meaning> {
     }
 }
 
-/// A model has fewer than 256 transactions.
+/// Packs a transaction id into one number. The low 8 bits suffice for `transaction.number`, because
+/// a model has fewer than 256 transactions.
 fn element(transaction: TransactionId) -> Element {
     number(transaction.epoch << 8 | transaction.number)
 }
@@ -178,7 +179,8 @@ impl Mapping {
         }
     }
 
-    /// The violated rule, if a disk lacks a vote or a commit that the abstract state has.
+    /// Checks that `disk` has the votes and commits that the abstract state requires. If one is
+    /// missing, returns a description of the violated rule.
     pub fn missing_on_disk(
         state: &AbstractState<'_>,
         process: ProcessId,

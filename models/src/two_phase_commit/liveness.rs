@@ -172,9 +172,11 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             (times_out && for_good && parameters.participants > 1 && environment.drops > 0)
                 .then_some(parameters.cooperative && !parted_for_good)
         }
-        // A coordinator that crashed before it logged has nothing left to decide.
+        // A coordinator that crashes before logging a decision forgets the transaction, and so
+        // never decides it.
         EVERYBODY_DECIDES => (times_out && crashes && environment.recovery).then_some(false),
-        // A timer that fires too soon is a failure, and so is a partition.
+        // This property assumes no failures. A premature timeout or a partition counts as a
+        // failure.
         ALL_COMMIT => {
             let is_orderly = parameters.requests == RequestOrder::Orderly && !parameters.aborts;
             let fails = is_lossy(parameters) || parts || environment.stabilises;
@@ -214,8 +216,9 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     if environment.timers != Timers::Never && is_lossy(parameters) {
-        // Accurate timers fire only when the system is idle, so one can starve the others. On a bag
-        // network, repeated inquiries can postpone the coordinator's deadline forever.
+        // Accurate timers need strong fairness. They fire only when the system is idle, so one
+        // timer can starve the others. For example, repeated inquiries on a bag network could
+        // postpone the coordinator's deadline forever.
         let only_at_rest = environment.timers == Timers::Accurate || environment.stabilises;
         fairness.push(Fairness {
             strength: match only_at_rest {
@@ -243,7 +246,8 @@ fn is_lossy(parameters: &Parameters) -> bool {
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// The transaction and two participants that `case` checks. Equal participants make it vacuous.
+/// Decodes the index `case` into a transaction and two participants, for `ONE_KNOWS_ALL_LEARN`. The
+/// two participants may be the same, and the property then holds trivially.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,

@@ -9,10 +9,12 @@ use crate::system::{NewWork, Process};
 
 type Requests = Vec<(ProcessId, Request)>;
 
-/// With more participants, the interleavings of an extra transaction dominate the search.
+/// The new transaction runs only in instances with at most this many participants. In larger
+/// instances, its interleavings would dominate the search.
 pub(super) const PARTICIPANTS_MAX: u16 = 4;
 
-/// The client is faster than the timers, so no deadline has a reason to abort its transaction.
+/// A client that runs one transaction, which must commit. The client makes each request before the
+/// next timer fires, so no timeout can abort the transaction.
 pub(super) fn transaction<P: AnyTwoPhaseCommit>(property: &'static str) -> NewWork<P> {
     NewWork::new(property, |_, it| matches!(it, Output::Working(_)))
         .then(begin, |_, it| matches!(it, Output::Begun(_)))
@@ -28,8 +30,8 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// The client waits until no other transaction can commit. Otherwise it could mistake another
-/// transaction's outcome for the outcome of its own transaction.
+/// Requests `Begin` once no other transaction is collecting votes. If the client began earlier, it
+/// could mistake another transaction's commit for its own.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =
         |it: &Coordinator| (it.transactions.values()).all(|it| it.phase() != Phase::Voting);

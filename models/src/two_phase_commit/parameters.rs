@@ -110,7 +110,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that need only these parameters and the full search.
+/// The named instances that `Parameters` alone can describe and that use the full search.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -1,6 +1,6 @@
 //! Conditions that a two-phase commit step must satisfy to produce each message or output.
 //!
-//! These properties restate the protocol without [`quorate::two_phase_commit::Rules`].
+//! These properties restate the protocol independently of [`quorate::two_phase_commit::Rules`].
 
 use quorate::protocol::{Effect, Input, ProcessId};
 use quorate::two_phase_commit::{

@@ -108,9 +108,11 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // With accurate timers, the following situations need more or different losses.
+    // Require the next two situations only with asynchronous timers. With accurate timers, reaching
+    // them would take more losses, or other kinds of loss.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // Without a loss or a recovery, the coordinator only repeats the decision that it sent.
+    // A presumed abort is visible only after a lost message or a recovery. Otherwise the
+    // coordinator's answer just repeats a decision that it has already sent.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,
@@ -179,9 +181,9 @@ fn status<P: AnyTwoPhaseCommit>(
     }
 }
 
-/// A participant promises to commit a transaction only if it was working on it.
+/// Checks that a participant votes Yes on a transaction only if it was working on that transaction.
 fn promise_needs_work<P: AnyTwoPhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
-    // Recovery only restores earlier promises.
+    // Skip crashes and recoveries. A recovery only restores earlier Yes votes.
     let (Some(State::Participant(before)), Some(State::Participant(now))) =
         (before.state(), now.state())
     else {
@@ -195,7 +197,7 @@ fn promise_needs_work<P: AnyTwoPhaseCommit>(before: &Process<P>, now: &Process<P
     })
 }
 
-/// A participant has promised, and does not know the outcome.
+/// Whether some participant has voted Yes and does not know the outcome.
 fn in_doubt<P: AnyTwoPhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     state.view.transactions.iter().any(|(&transaction, told)| {
         told.prepared.iter().any(|participant| {

@@ -59,7 +59,9 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// A slot counts as chosen only if `log` marks it, because acknowledgements must survive a restart.
+/// Whether every slot up to `through` is either marked as chosen in `log` or has a vote in
+/// `ballot`. The commit index in memory does not count, because acknowledgements must survive a
+/// restart.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -100,7 +102,8 @@ pub(super) fn acknowledges_truthfully(step: &Step<'_>) -> bool {
     })
 }
 
-/// Applies the step's records in order. A forced record makes all earlier records durable too.
+/// Checks that the step forces state to disk before any message reveals that state. The check
+/// replays the step's effects in order. Forcing a record also makes all earlier records durable.
 pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> bool {
     let mut written = match step.input {
         Input::Start(disk) => disk.clone(),
@@ -122,7 +125,8 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    // Once the ballot has a leader, no candidate fetches a snapshot, so its write may be lazy.
+    // A server that knows the leader need not force its own snapshot to disk, because no candidate
+    // will fetch a snapshot in this ballot.
     let may_be_lazy =
         matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
     let stored = if may_be_lazy { &written } else { &forced };

@@ -20,7 +20,8 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The last slot up to which all votes after the commit index have the same ballot.
+/// The end of the run of equal ballots that starts just after the commit index. Returns the commit
+/// index if the log has no later votes.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
@@ -36,7 +37,8 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
     })
 }
 
-/// The most that the candidate may conclude about the promise of `server` after `step`.
+/// The information that `server`'s promise has given the candidate, up to and including `step`. The
+/// candidate must not record more than this.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));
     let known = old.received.max(step.before.commit);
@@ -46,7 +48,8 @@ pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
             shared: run,
             is_complete: true,
         },
-        // A partial promise that leaves a gap is ignored.
+        // A promise may arrive in parts. A part counts only if it leaves no gap after the slots
+        // that the candidate already knows.
         Some(Message::Promise {
             after, votes, last, ..
         }) if *after <= known.max(run) => {
@@ -71,7 +74,7 @@ pub(super) fn names_its_votes(step: &Step<'_>) -> bool {
         Message::PrepareHolding { held, .. } | Message::RequestPreVoteHolding { held, .. } => {
             held.after == state.commit && has_run(log, held.after, held.through, held.ballot)
         }
-        // A keep-alive requests no votes.
+        // A `Prepare` with `after == NUMBER_MAX` is a keep-alive, which requests no votes.
         Message::Prepare { after, .. } => {
             *after == NUMBER_MAX || *after <= state.commit.max(reported(step, to).received)
         }

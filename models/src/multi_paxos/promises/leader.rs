@@ -9,7 +9,8 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// The last slot known to be durable at `server` in this ballot, and the server's last read round.
+/// The leader's knowledge of `server` after `step`: the last slot that the server has stored in
+/// this ballot, and the last read round that it has confirmed.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -79,7 +80,8 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// Whether `matched`, the last slot of each message in flight, and `next` strictly increase.
+/// Whether a follower's send window is in order. The following sequence must strictly increase:
+/// `matched`, then the last slot of each message in flight, then `next`.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),
@@ -107,7 +109,7 @@ pub(super) fn confirms_reads(step: &Step<'_>, servers: u16) -> bool {
         Input::Submit(Request::Read(reads)) => &reads[..],
         _ => &[],
     };
-    // The round and the slot that each read must wait for.
+    // Pair each read with the heartbeat round and the committed slot that it must wait for.
     let fresh = old.map_or((0, 0), |it| (it.round + 1, before.commit.max(it.recovered)));
     let waiting = pending(old).map(|(ticket, it)| (ticket, (it.round, it.index)));
     let mut all = waiting.chain(submitted.iter().map(|(ticket, ())| (*ticket, fresh)));

@@ -15,7 +15,7 @@ pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
         Input::Start(disk) => disk.promised,
         _ => before.promised,
     };
-    // A server uses a ballot once: it campaigns in it, and may then lead.
+    // A server may campaign only once in a ballot, and may lead only after that campaign.
     let is_own = owns(step.process, after.promised);
     let has_campaigned = after.promised > floor || in_ballot(step).and_then(candidate).is_some();
     let has_role = match after.role {

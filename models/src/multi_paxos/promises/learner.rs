@@ -57,7 +57,7 @@ pub(super) fn applies_chosen_entries(step: &Step<'_>) -> bool {
     };
     let restored = (after.snapshot.as_ref()).filter(|_| from > before.commit);
     let mut expected = restored.map_or_else(|| before.applied.clone(), |it| contents(&it.chunks));
-    // Each client has a command of its own, so a repeated command is a retry.
+    // Clients send distinct commands, so a duplicate is a retry and must be applied only once.
     let commands = chosen().filter_map(|(.., entry)| match entry {
         Entry::Command { command, .. } if *command != FORGED => Some(*command),
         _ => None,

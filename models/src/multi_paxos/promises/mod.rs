@@ -1,7 +1,7 @@
 //! Conditions that a Multi-Paxos step must satisfy to send each message or produce each output.
 //!
-//! These properties restate the paper without [`quorate::multi_paxos::Rules`], so they expose a
-//! wrong step at once, long before two servers disagree.
+//! These properties restate the paper's rules independently of [`quorate::multi_paxos::Rules`].
+//! They catch a wrong step immediately, long before two servers disagree.
 
 use quorate::multi_paxos::{
     Ballot, Candidate, Leader, Log, Message, Output, Published, Role, Slot, Span, State,
@@ -170,12 +170,14 @@ fn has_run(log: &Log<u8>, after: Slot, through: Slot, ballot: Ballot) -> bool {
     (after..through).all(|before| log.ballot(before + 1) == Some(ballot))
 }
 
-/// Whether a span reaches the last vote in the server's snapshot, and has that vote's ballot.
+/// Whether the last vote in the server's snapshot has the ballot of `span`, and is not beyond the
+/// last slot of `span`.
 fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// The server's snapshot backs `span` up to the returned slot. Its votes must back the later slots.
+/// The slot after which `span` must be compared with the server's log. If the server's snapshot
+/// matches `span`, the slots in the snapshot are skipped.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

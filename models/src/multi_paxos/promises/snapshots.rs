@@ -10,7 +10,8 @@ use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
 type Chunks = Vec<Chunk<Register>>;
 
-/// The sender, the received part of a snapshot, and all chunks of that snapshot received so far.
+/// If `step` receives a part of a snapshot, returns the sender, that part, and the snapshot's
+/// chunks received so far.
 fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
     let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
     else {
@@ -74,8 +75,9 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// An acceptor sends no snapshot to a candidate with the same votes. A new leader that has
-/// compacted all chosen slots describes the compacted votes to its followers as spans.
+/// Checks that servers use a `Span` (a slot range and its ballot) to avoid sending snapshots. An
+/// acceptor must not send its snapshot if the candidate already has the same votes. If a new leader
+/// has compacted all chosen slots, it must have a span of them to offer its followers.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {
