@@ -44,7 +44,8 @@ impl Undecided<'_> {
             false => format!(" of {} {}", report.model, report.instance),
         };
         if report.is_complete() {
-            // If a model's bounds are not flags, the verdicts' reasons already give the advice.
+            // Give no advice if the model has no numeric flag to raise. The explanation under each
+            // verdict already says what to do.
             if !(report.parameters.as_object().into_iter().flatten()).any(|it| it.1.is_number()) {
                 return;
             }
@@ -90,7 +91,8 @@ impl Undecided<'_> {
     fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
         let (entry, instance) = (self.planned.entry, &self.planned.instance);
         let mut words = vec![verb.to_owned(), entry.name().to_owned()];
-        // Without any flag, `check` would take all instances.
+        // The default instance must be named too if there are no flags, because a bare
+        // `check MODEL` would check all default instances.
         if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
             words.extend(["--instance".to_owned(), instance.clone()]);
         }
@@ -167,7 +169,8 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Only protocols in Quorate's own environment support merging. An `ActorModel` ignores it.
+    /// Whether `--search merging` applies to this instance. Only protocols in Quorate's own
+    /// environment support merging. An `ActorModel` ignores the flag.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {
@@ -188,7 +191,8 @@ impl Undecided<'_> {
             && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
-    /// Suggests lowering one bound at a time, starting with bounds above the default instance's.
+    /// Returns commands that each lower one bound. A bound comes first if it is higher than in the
+    /// default instance.
     fn smaller(&self) -> Vec<String> {
         let entry = self.planned.entry;
         let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));
@@ -196,7 +200,8 @@ impl Undecided<'_> {
         let all = self.report.parameters.as_object().into_iter().flatten();
         let numbers = all.filter_map(|(name, value)| Some((name, Value::as_u64(value)?)));
         let is_raised = |name: &str, value| usual[name].as_u64().is_some_and(|it| it < value);
-        // Other numbers, such as the capacity of a link, describe the model's behaviour.
+        // Treat a parameter as a bound only if lowering it changes the printed bounds. Other
+        // parameters, such as a link's capacity, define the model's behaviour.
         let is_described = |name: &str, value: u64| {
             let mut lower = self.report.parameters.clone();
             lower[name] = (value - 1).into();
@@ -215,7 +220,9 @@ impl Undecided<'_> {
             .collect_vec();
         let flags = entry.flags(Command::new(entry.name()));
         if flags.get_arguments().any(|it| it.get_id() == "depth") {
-            // A depth bound cannot prove liveness, and it turns subsumption off.
+            // Suggest `--depth` only for an undecided safety property, and only if the search did
+            // not use subsumption. A depth bound cannot prove liveness, and it disables
+            // subsumption.
             let depth = self.report.states.depth.saturating_sub(2);
             let applies = depth > 0
                 && self.is_safety_open()

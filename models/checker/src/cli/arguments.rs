@@ -56,7 +56,8 @@ pub fn wants_stateright(explore: &ArgMatches) -> bool {
     given(explore, STATERIGHT) == Some(&true)
 }
 
-/// Refuses the search flags for a command that does not search, unless the command declares them.
+/// Returns an error if a search flag, such as `--threads`, is given to a command that does not
+/// search. A flag is allowed if the command declares it itself.
 pub fn refuse_search_flags(
     line: &CommandLine,
     matches: &ArgMatches,
@@ -123,7 +124,8 @@ pub fn is_deep(matches: &ArgMatches) -> bool {
     given(matches, DEEP) == Some(&true)
 }
 
-/// Whether searches must run one at a time, because their limits or sizes assume a whole machine.
+/// Whether searches must run one at a time. `--deep`, `--memory` and `--time` each assume that a
+/// search has the whole machine.
 pub fn searches_alone(matches: &ArgMatches) -> bool {
     let is_given = |flag| matches.value_source(flag) == Some(ValueSource::CommandLine);
     is_deep(matches) || is_given("memory") || is_given("time")
@@ -176,8 +178,9 @@ pub fn shard(matches: &ArgMatches) -> Option<Shard> {
     given(matches, SHARD).copied()
 }
 
-/// The commands and arguments that all shards of a run must share, in a fixed order. The limits of
-/// a machine and the flags that only affect the output are left out.
+/// Lists the subcommands and arguments of this run in a canonical order. All shards of a run must
+/// have the same list. Resource limits and output flags are omitted, because they may differ
+/// between shards.
 pub fn of_run(line: &CommandLine, matches: &ArgMatches) -> Vec<String> {
     const LOCAL: [&str; 6] = [SHARD, "format", "verbose", "threads", "memory", "time"];
     let root = command(line);
@@ -271,7 +274,7 @@ pub fn has_parameters(entry: &dyn Entry, flags: &ArgMatches) -> bool {
         .any(|flag| flags.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine))
 }
 
-/// The model that a command opens, its instance or mutant, and its flags.
+/// Returns the model that `command` names, the chosen instance or mutant, and the model's flags.
 pub fn opened<'a>(
     line: &CommandLine,
     command: &'a ArgMatches,
@@ -283,7 +286,7 @@ pub fn opened<'a>(
     Ok((entry, subject, flags))
 }
 
-/// The flags with which a command opens a model: the user's, and those that `--liveness` adds.
+/// Returns the user's `flags` for the model, plus any flags that `--liveness` adds.
 pub fn parameters(
     command: &ArgMatches,
     entry: &dyn Entry,
@@ -307,7 +310,8 @@ pub fn parameters(
     FlagList::given(entry, flags).with(&added).parsed(entry)
 }
 
-/// Refuses the flags of `explore` that need a model's name, if the program has several models.
+/// Validates an `explore` command that names no model. If the program has several models,
+/// `--liveness`, `--instance` and `--property` are ambiguous and cause an error.
 pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<(), UsageError> {
     let flag = match () {
         () if line.models.len() == 1 => return Ok(()),
@@ -321,7 +325,8 @@ pub fn refuse_without_model(line: &CommandLine, explore: &ArgMatches) -> Result<
     )))
 }
 
-/// Replaces clap's misleading tips for an unknown flag, such as to try `--deep`, which takes hours.
+/// Replaces clap's misleading suggestions for an unknown flag. For example, clap would suggest
+/// `--deep` for `--depth`, but `--deep` takes hours.
 pub fn with_better_tip(mut error: clap::Error) -> clap::Error {
     let is = |kind, flag: &str| error.get(kind) == Some(&ContextValue::String(flag.to_owned()));
     let tip = match () {

@@ -1,4 +1,5 @@
-//! Checks the matrix cells for `--deep`. Each cell runs in its own process.
+//! Checks the cells of the coverage matrix for `--deep`. A *cell* is a combination of features with
+//! at most one fault. Each cell runs in its own process.
 
 use std::ops::ControlFlow;
 
@@ -16,10 +17,11 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
-/// The default state limit of a cell. With this limit, `--deep` runs overnight.
+/// The default state limit for each combination of features. With this limit, `--deep` runs
+/// overnight.
 const STATES_MAX: usize = 3_000_000;
 
-/// At most this many cells that did not pass are printed.
+/// The maximum number of failed or undecided reports to print.
 const PRINTED_MAX: usize = 20;
 
 enum Checked {
@@ -31,7 +33,7 @@ enum Checked {
 
 #[derive(Default)]
 pub struct Cells {
-    /// The outcome of each cell that was checked.
+    /// The outcome of each combination of features that was checked.
     pub outcomes: Vec<Outcome>,
     /// The number of searches that reached the limit without a violation.
     pub cut_short: usize,
@@ -40,7 +42,8 @@ pub struct Cells {
 }
 
 impl Cells {
-    /// Checks the cells, and prints their JSON or their findings.
+    /// Checks each cell (a combination of features). Prints every report as JSON, or only the
+    /// problems as text.
     pub fn check(
         line: &CommandLine,
         cells: &[&Planned<'_>],
@@ -58,7 +61,8 @@ impl Cells {
             let (place, all) = (index + 1, cells.len());
             let what = format!("cell {place}/{all} {} {}", cell.entry.name(), cell.instance);
             let watch = Watch::start(what.clone());
-            // A search that does not pass is repeated here, because its report needs the model.
+            // If the check does not pass in the child process, rerun it in this process, because
+            // building its report needs the model.
             let checked = match passes_in_another_process(cell, &settings) {
                 Some(passed) => Ok(passed),
                 None => {
@@ -161,7 +165,7 @@ impl Cells {
             .unwrap_or(Outcome::AsExpected)
     }
 
-    /// Prints the cells' lines of the summary, if there are cells.
+    /// Prints the totals for the coverage matrix, if any of its cells were checked.
     pub fn print_summary(&self) {
         if !self.outcomes.is_empty() {
             let passed = self.outcomes.len() - self.not_passed() - self.cut_short;
@@ -187,7 +191,8 @@ fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }
 
-/// Runs this program on one cell. `None` unless the search passes, or reaches the limit on states.
+/// Checks `cell` in a child process. Returns `Some` if the search passes, or if it reaches the
+/// state limit without a violation.
 fn passes_in_another_process(cell: &Planned<'_>, settings: &Settings<'_>) -> Option<Checked> {
     let limit = format!("--{}={}", syntax::STATES_MAX_FLAG, settings.states_max);
     let arguments = [

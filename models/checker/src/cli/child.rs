@@ -1,7 +1,7 @@
 //! Runs a search in a child process.
 //!
-//! A search never frees the process states that it interns, so thousands of searches do not fit
-//! into one operating-system process.
+//! A search interns the local states of the model's nodes and never frees them. Thousands of
+//! searches in one process would therefore run out of memory.
 
 use std::process::{Command, Stdio};
 use std::sync::atomic::Ordering;
@@ -50,7 +50,8 @@ impl Finished {
     }
 }
 
-/// Runs this program on one thread. Returns `None` unless it prints exactly one report.
+/// Runs this executable as a single-threaded child process. Returns `None` unless the child prints
+/// exactly one report.
 pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
     let options = &settings.options;
     if options
@@ -59,7 +60,8 @@ pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
     {
         return None;
     }
-    // The processes share a container's memory.
+    // Limit each child to its share of memory, because concurrent children count against the same
+    // container limit.
     let memory_max = (options.memory_max).min(MemoryLimit::share(usize::MAX, options.threads));
     let mut command = Command::new(std::env::current_exe().ok()?);
     command

@@ -29,8 +29,9 @@ pub fn run(
     Ok(Outcome::AsExpected)
 }
 
-/// The script for the program at this path. A shell finds completions by the program's file name,
-/// whereas [`CommandLine::name`] may be a path or several words.
+/// Generates the completion script. The script is registered under the file name of `program`,
+/// because a shell looks up completions by that name. [`CommandLine::name`] is unsuitable, because
+/// it may be a path or several words.
 fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, UsageError> {
     let file = program.file_name().unwrap_or_default().to_string_lossy();
     let file = file.strip_suffix(EXE_SUFFIX).unwrap_or(&file);
@@ -45,7 +46,8 @@ fn script(line: &CommandLine, program: &Path, shell: Shell) -> Result<String, Us
     };
     Ok(match shell {
         // If the program's name has a hyphen, clap_complete 4.6 writes a bash script that completes
-        // only the first argument. Only the lines that register the function need the real name.
+        // only the first argument. So generate the script with underscores, and then restore the
+        // real name in the lines that register the function.
         Shell::Bash => {
             let identifier = file.replace('-', "_");
             let registered = |name| format!("-o default {name}\n");
@@ -66,8 +68,8 @@ fn require_plain_word(name: &str) -> Result<(), UsageError> {
     }
 }
 
-/// The command line, with the names of models, instances and mutants as possible values. The parser
-/// itself accepts any name, so that an error can suggest the nearest one.
+/// Builds a `Command` that offers the names of models, instances and mutants for completion. The
+/// real parser accepts any name instead, so that its errors can suggest the closest match.
 fn with_names(line: &CommandLine) -> Command {
     let of_model = |command: Command| {
         let Ok(model) = find(line.models, command.get_name()) else {

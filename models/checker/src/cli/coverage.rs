@@ -1,4 +1,5 @@
-//! Implements `coverage`, which prints a model's feature matrix or generates its instances.
+//! Implements `coverage`, which prints the combinations of features and faults that are checked. It
+//! can also generate instances to cover them.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -74,7 +75,8 @@ pub fn run(line: &CommandLine, flags: &ArgMatches, format: Format) -> Result<Out
     Ok(Outcome::AsExpected)
 }
 
-/// All cells, row by row. Each row has two cells per fault: safety, then liveness.
+/// Lists the cells of the coverage matrix, row by row. A row is a combination of features. It has
+/// two cells per fault: one for safety, then one for liveness.
 fn cells(matrix: &Matrix<'_>) -> Vec<(Combination, Coverage)> {
     let mut cells = Vec::new();
     for mut cell in matrix.column(None, false) {
@@ -134,9 +136,9 @@ struct JsonCell<'a> {
     features: Vec<&'static str>,
     fault: Option<&'static str>,
     kind: &'static str,
-    /// `default`, `deep`, or null for an empty cell.
+    /// The run that covers this combination: `default` or `deep`. Null if neither does.
     tier: Option<&'static str>,
-    /// The instance of the default run that covers the cell.
+    /// The instance that covers this combination in the default run.
     instance: Option<&'static str>,
     reason: Option<&'a str>,
 }
@@ -163,7 +165,8 @@ impl<'a> JsonCell<'a> {
     }
 }
 
-/// Extends the covering array in `file`, which need not exist. A failed check leaves it unchanged.
+/// Extends the covering array in `file`, and creates the file if necessary. If a combination
+/// violates a property, the file is left unchanged.
 fn write(
     line: &CommandLine,
     entry: &dyn Entry,

@@ -39,7 +39,8 @@ pub fn run(
         let parameters = arguments::parameters(matches, entry, subject, flags)?;
         Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
     };
-    // Ignore an error in opening the actor instance, because the user did not ask for it.
+    // With `--stateright`, try the model's `ActorModel` instance first. The user did not name that
+    // instance, so fall back silently if it fails to open.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
     note_flags_of_check(entry, &opened, matches)?;
@@ -61,7 +62,7 @@ pub fn run(
     site.serve_with(opened, line.models, settings)
 }
 
-/// The instance that `--stateright` prefers if the user names none.
+/// Returns the instance that `--stateright` opens if the user names no instance or mutant.
 fn actor_instance(
     entry: &dyn Entry,
     asked: Subject<'_>,
@@ -78,7 +79,8 @@ fn actor_instance(
         .map(Subject::Instance)
 }
 
-/// Prints a note about the flags of `check` that `explore` accepts but that do not affect the page.
+/// Warns about flags that have no effect. `explore` accepts the flags of `check`, but ignores some
+/// of them.
 fn note_flags_of_check(
     entry: &dyn Entry,
     opened: &Opened,

@@ -92,7 +92,8 @@ fn wanted(
     Ok(positions)
 }
 
-/// The first counterexample among these properties, or else the reason why the search stopped.
+/// Searches the model, and returns the counterexample of the first violated property in `wanted`.
+/// If the search stops early without one, the inner `Err` says why it stopped.
 fn counterexample(
     opened: &Opened,
     wanted: &[usize],

@@ -9,14 +9,14 @@ use std::time::Duration;
 use super::layout::{count, counted};
 use crate::reports::report::Outcome;
 
-/// The time that a run gets to print its report after Ctrl-C. A large search may need longer to
-/// number or to free its states.
+/// After Ctrl-C, the program has this long to print its report before the handler exits. A large
+/// search may miss this deadline while it indexes or frees its states.
 const GRACE: Duration = Duration::from_millis(700);
 
 /// Whether Ctrl-C was pressed.
 pub static FLAG: AtomicBool = AtomicBool::new(false);
 
-/// The searches of this run.
+/// Counts the searches of this run, for the message after Ctrl-C.
 struct Tally {
     noun: &'static str,
     total: usize,
@@ -61,7 +61,8 @@ pub fn begin(noun: &'static str, total: usize) {
     (tally.noun, tally.total, tally.finished) = (noun, total, 0);
 }
 
-/// Keeps a line of progress, for a search that cannot report in time.
+/// Saves the latest progress line. The Ctrl-C handler prints it if the search does not stop in
+/// time.
 pub fn note_progress(line: String) {
     tally().progress = line;
 }

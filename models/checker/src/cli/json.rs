@@ -1,4 +1,5 @@
-//! Prints reports as JSON lines. Titles are added here, because the reports cannot gain fields.
+//! Prints reports as JSON lines. Titles are added here, because new fields in the public report
+//! structs would be a breaking change.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +37,8 @@ struct Titled<'a, T> {
     why_expected: Option<String>,
 }
 
-/// The fields of a `CheckReport` in their original order, plus the fields that it cannot gain.
+/// The JSON form of a check. It has the fields of `CheckReport` in the same order, plus extra
+/// fields. Adding those to the public struct would be a breaking change.
 #[derive(Serialize)]
 struct Check<'a> {
     model: &'a str,
@@ -79,7 +81,8 @@ pub fn check(presentation: &Presentation, report: &Report, seeds: Option<Seeds>)
     json(&titled(presentation, report, seeds));
 }
 
-/// Nests the report, so that programs do not mistake it for that of an exhaustive search.
+/// Prints a report of random walks under the key `swarm`, so that programs do not mistake it for an
+/// exhaustive search.
 pub fn swarm(presentation: &Presentation, report: &Report, seeds: Seeds) {
     json(&BTreeMap::from([(
         "swarm",

@@ -1,7 +1,7 @@
 //! Runs several searches at a time, and reports them in order.
 //!
-//! One search does not keep all threads busy: its levels begin and end together, small levels have
-//! too little work, and the threads share tables.
+//! One search does not keep all threads busy. The threads wait for each other after every
+//! breadth-first level, small levels have too little work, and the threads share tables.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

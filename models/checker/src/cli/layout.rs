@@ -68,7 +68,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// The first words of a text that fit `width`, with an ellipsis if any are left out.
+/// Truncates `text` at a word boundary to fit `width`, and adds an ellipsis if it was too long.
 pub(super) fn shortened(text: &str, width: usize) -> String {
     match measure_text_width(text) <= width {
         true => text.to_owned(),
@@ -81,7 +81,7 @@ pub fn count(number: usize) -> String {
     HumanCount(number as u64).to_string()
 }
 
-/// A number with the singular or plural of a regular noun.
+/// Formats a count with its noun, such as "1 state" or "2 properties". The noun must be regular.
 pub(crate) fn counted(number: usize, noun: &str) -> String {
     match (number, noun.strip_suffix('y')) {
         (1, _) => format!("1 {noun}"),

@@ -45,8 +45,8 @@ pub trait AddedCommand: Sync {
     /// If the arguments are invalid. The program then exits with status 2.
     fn run(&self, matches: &ArgMatches, format: Format) -> Result<Outcome, UsageError>;
 
-    /// Like [`run`](Self::run), for a command whose hints need the [name](CommandLine::name) of the
-    /// program. The command line calls this method, and by default it calls `run`.
+    /// Like [`run`](Self::run), but also receives the program's [name](CommandLine::name) for use
+    /// in hints. The command line always calls this method. The default implementation calls `run`.
     ///
     /// # Errors
     ///

@@ -10,7 +10,7 @@ use crate::families::sections::Sections;
 use crate::reports::listed::InstanceSummary;
 use crate::reports::presentation::Presentation;
 
-/// The widest name column. A longer name shifts only its own summary to the right.
+/// The maximum width of the name column. A longer name overflows without affecting other rows.
 const NAME_WIDTH_MAX: usize = 18;
 
 /// Prints one line for each item: its name, and as much of its summary as fits.

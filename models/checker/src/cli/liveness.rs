@@ -6,7 +6,7 @@ use crate::families::assumptions::for_liveness;
 use crate::families::request::Report;
 use crate::reports::report::Engine;
 
-/// The line for a run in which `decided` out of `instances` instances have a liveness verdict.
+/// Returns a sentence saying that liveness was checked in `decided` of the instances.
 pub fn counted_line(decided: usize, instances: usize) -> String {
     match (decided, instances) {
         (0, _) => "Liveness was not checked.".to_owned(),
@@ -19,7 +19,8 @@ pub fn counted_line(decided: usize, instances: usize) -> String {
     }
 }
 
-/// The line for these reports. If no report has a liveness property, the line says why.
+/// Returns a sentence that says whether `reports` checked liveness. If liveness was skipped, the
+/// sentence says why.
 pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     let reports = Vec::from_iter(reports);
     let any = |is_true: fn(&Report) -> bool| reports.iter().any(|it| is_true(it));
@@ -38,7 +39,7 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     text.to_owned()
 }
 
-/// [`line()`] for a run, with the flag that would check liveness if there is one.
+/// Like [`line()`], but adds a hint if liveness was not checked, such as to pass `--liveness`.
 pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",
@@ -54,7 +55,8 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     format!("{}{next}", line(reports))
 }
 
-/// Whether `--liveness` would succeed. Builds the model only if it has assumptions to add.
+/// Whether `--liveness` would succeed for this instance. The first condition avoids building the
+/// model when the flag would add no assumptions.
 fn can_add_liveness(planned: &Planned<'_>) -> bool {
     let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
     !entry.liveness_assumptions(instance, flags).is_empty()

@@ -1,4 +1,5 @@
-//! Builds the help of a model's command, which lists headline instances and grouped parameters.
+//! Builds the `--help` of a model's command, which lists the main instances and groups the
+//! parameters.
 
 use clap::Command;
 use itertools::Itertools;
@@ -24,7 +25,8 @@ pub fn with_parameters(entry: &dyn Entry) -> Command {
         let flags = flags.filter_map(|flag| Some((flag.get_id().clone(), flag.get_long()?)));
         let flags = flags.sorted_by_cached_key(|(_, long)| presentation.rank_of_parameter(long));
         let flags = flags.map(|(id, long)| (id, presentation.group_of_parameter(long)));
-        // Clap orders the headings by their first flags, and `mut_arg` moves a flag to the end.
+        // Visit the flags in sorted order, which also sorts the headings. This works because
+        // `mut_arg` moves a flag to the end, and clap orders headings by their first flag.
         for (order, (id, group)) in flags.collect_vec().into_iter().enumerate() {
             let heading = group.unwrap_or(ungrouped);
             command = command.mut_arg(id, |flag| flag.help_heading(heading).display_order(order));

@@ -73,12 +73,14 @@ impl<'a> Printer<'a> {
     /// Prints the bounds, verdicts, fairness assumptions and counterexamples of one instance.
     pub fn instance(&self, report: &Report) {
         self.bounds(report);
-        // An instance with changed parameters has another name, and its summary may not apply.
+        // Overriding a parameter changes the instance's name, so this lookup then fails. That is
+        // intended, because the stated purpose may not apply to the changed instance.
         let mut listed = self.entry.instances().into_iter();
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));
         }
-        // Subsumption does not search breadth first.
+        // Omit the depth if the search used subsumption (`tuples()` is then `Some`), because such a
+        // search is not breadth-first.
         let depth = (report.tuples().is_none()).then(|| format!(", depth {}", report.states.depth));
         paragraph(&format!(
             "Search: {}; {} generated{}.\n",
@@ -125,7 +127,8 @@ impl<'a> Printer<'a> {
         print(&format!("Instances of {}:\n{table}\n", self.entry.name()));
     }
 
-    /// Prints a row for each property and verdict, which lists the instances with that verdict.
+    /// Prints a table with one row per pair of property and verdict. Each row says which instances
+    /// have that verdict.
     pub fn properties(&self, reports: &[Report]) {
         let all = || {
             let reports = reports.iter();
@@ -201,7 +204,8 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Prints any panic, the unexpected verdicts, and the expected violations `is_wanted` selects.
+    /// Prints any panic and all unexpected verdicts. Also prints the evidence for each other
+    /// property that `is_wanted` accepts.
     fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
             paragraph(&format!("The model panicked: {}", panic.message));
@@ -229,9 +233,11 @@ impl<'a> Printer<'a> {
         print("");
     }
 
-    /// Commands and addresses are never wrapped, so that they can be copied.
+    /// Prints the command and the URL that open a counterexample in the Explorer. The lines are not
+    /// wrapped, so that they can be copied.
     fn link(&self, arguments: &[String], address: &str) {
-        // The query selects the model, so the link works whichever model the Explorer began with.
+        // Name the model in the URL's query, so that the link also works in an Explorer that was
+        // started with another model.
         let query = Selection::of_arguments(arguments).query();
         print(&format!(
             "  Explore: {} explore {}\n  Open:    {}",
@@ -316,7 +322,8 @@ impl<'a> Printer<'a> {
     }
 }
 
-/// Prints the seeds of random walks. If a walk found a violation, it has the last seed.
+/// Prints the range of seeds that the random walks used. If `is_found`, the last walk found a
+/// violation, so this also prints how to repeat that walk.
 pub fn print_seeds(seeds: Option<Seeds>, is_found: bool) {
     let Some(Seeds {
         first_seed,
@@ -401,7 +408,8 @@ fn explanation(property: &PropertyReport) -> &'static str {
     }
 }
 
-/// Whether no other instance has a shorter counterexample for the same property.
+/// Whether `report` has the shortest counterexample for `property` among `reports`. On a tie, the
+/// first report wins. Also true if no report has a counterexample.
 fn has_shortest_run(reports: &[Report], report: &Report, property: &PropertyReport) -> bool {
     let runs = reports.iter().filter_map(|other| {
         let same = other.properties.iter().find(|p| p.name == property.name)?;

@@ -1,4 +1,4 @@
-//! Selects this process's share of a sharded run, and frames its report.
+//! Selects this process's share of a sharded run, and prints the first and last line of its report.
 
 use std::hash::{DefaultHasher, Hasher};
 
@@ -18,8 +18,8 @@ fn catalogue(line: &CommandLine) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-/// The part of a run that this process does. Without `--shard`, it is the whole run and prints
-/// nothing.
+/// This process's share of a run. Without `--shard`, the share is the whole run, and `begin` and
+/// `end` print nothing.
 pub struct Part {
     header: Option<Header>,
     format: Format,

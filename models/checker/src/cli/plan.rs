@@ -23,7 +23,8 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// Whether the instance is a cell of a feature matrix. Cells come last in a plan.
+    /// Whether the instance is a combination of features that `--deep` generated. Such instances
+    /// come last in a plan.
     pub is_cell: bool,
 }
 
@@ -37,7 +38,8 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// The default instances of these models, or their instances with the given name.
+    /// Plans the default instances of `models`. If `name` is given, plans only the instances with
+    /// that name.
     pub fn of_models(models: &[&'a dyn Entry], name: Option<&str>) -> Result<Self, UsageError> {
         let (mut instances, mut others) = (Vec::new(), Vec::new());
         for &entry in models {
@@ -125,7 +127,8 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// With `--deep`, adds each model's larger instances and its whole matrix.
+    /// With `--deep`, adds each model's larger instances and all feature combinations from its
+    /// coverage matrix.
     pub fn in_tier(mut self, matches: &ArgMatches) -> Result<Self, UsageError> {
         if !arguments::is_deep(matches) {
             return Ok(self);

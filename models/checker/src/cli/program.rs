@@ -1,4 +1,5 @@
-//! A program that checks one model, which is a value and not a [`Family`](crate::entry::Family).
+//! A command line for a single model, which needs no [`Family`](crate::entry::Family)
+//! implementation.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -36,7 +37,7 @@ pub struct Program<P> {
     pub name: Option<&'static str>,
     /// The parameters that apply if no flag is given.
     pub parameters: P,
-    /// Titles and bounds.
+    /// The titles of the properties and the description of the bounds, for reports.
     pub presentation: Presentation,
     /// Makes the model.
     pub build: Build<P>,
@@ -137,7 +138,8 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
     }
 }
 
-/// Inserts `name` after a command that takes a model's name, unless `name` is already there.
+/// Lets the user omit the model's name. If the subcommand expects that name and it is missing, this
+/// function inserts `name`.
 fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
     let commands = [
         "check", "simulate", "explore", "draw", "list", "export", "report",
@@ -148,7 +150,7 @@ fn insert_model_name(arguments: &mut Vec<OsString>, name: &str) {
     };
     let mut after = command + 2;
     if arguments[command + 1] == "report" {
-        // The directory comes before the model.
+        // The syntax is `report DIRECTORY MODEL`, so skip the directory.
         match arguments.get(after) {
             Some(next) if !next.as_encoded_bytes().starts_with(b"-") => after += 1,
             _ => return,

@@ -10,18 +10,18 @@ use super::interrupt;
 use crate::properties::Progress;
 use crate::search::distinct::lock;
 
-/// How often a plain line is written.
+/// The interval between progress lines when standard error is not a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
 
-/// The lines of all searches that are running.
+/// The progress bars of all running searches.
 static BARS: LazyLock<MultiProgress> = LazyLock::new(MultiProgress::new);
 
-/// Prints something while searches may be running.
+/// Hides the progress bars while `print` runs, so that they do not garble its output.
 pub fn print_between(print: impl FnOnce()) {
     BARS.suspend(print);
 }
 
-/// Logs the end of one of many searches, unless a terminal has shown its progress.
+/// Writes `line` to standard error, except on a terminal, where progress bars are shown instead.
 pub fn log(line: &str) {
     if !std::io::stderr().is_terminal() {
         eprintln!("{line}");

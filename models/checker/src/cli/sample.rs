@@ -86,7 +86,7 @@ fn print_distributions(all: &[Distribution]) {
     print(&table.to_string());
 }
 
-/// Prints a report without its conclusion.
+/// Prints `report` without the final pass or fail line. `has_runs` adds the slowest runs.
 pub fn print_sample(report: &SampleReport, has_runs: bool) {
     paragraph(&format!("Sampled, not exhaustive: {}.", report.method()));
     for all in report
@@ -143,7 +143,7 @@ pub fn print_sample(report: &SampleReport, has_runs: bool) {
 }
 
 impl SampleFlags {
-    /// Takes the sample, and presents it as the flags ask.
+    /// Calls `sample`, and then prints, plots or serves the report according to the flags.
     ///
     /// # Errors
     ///

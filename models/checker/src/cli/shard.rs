@@ -1,8 +1,11 @@
 //! Implements `--shard I/N`, which splits a run among jobs and frames each job's JSON report.
 //!
-//! Instances and mutants are dealt round-robin, because neighbours have similar sizes. Seeds are
-//! split into contiguous ranges. A JSON report is a [`Frame::Begin`], the usual lines, and a
-//! [`Frame::End`], so `merge` repeats no search and detects a job that was killed.
+//! Instances and mutants are assigned round-robin, because adjacent ones have similar sizes. Seeds
+//! are split into contiguous ranges.
+//!
+//! A shard's JSON report consists of a [`Frame::Begin`] line, the usual result lines, and a
+//! [`Frame::End`] line. These frames let `merge` combine the results without repeating a search,
+//! and detect a job that was killed.
 
 use std::fmt::{self, Display};
 use std::ops::Range;
@@ -75,7 +78,7 @@ impl Shard {
     }
 }
 
-/// The units that a command splits.
+/// The kind of work that is divided among the shards.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Work {
@@ -101,7 +104,7 @@ impl Work {
 pub enum Frame {
     #[serde(rename = "shard_begin")]
     Begin(Header),
-    /// `statuses` has an exit status for each line between the two frames.
+    /// The last line. `statuses` has an exit status for each result line of the report.
     #[serde(rename = "shard_end")]
     End { shard: Shard, statuses: Vec<u8> },
 }
@@ -111,12 +114,13 @@ pub enum Frame {
 pub struct Header {
     pub shard: Shard,
     pub version: String,
-    /// A hash of all instances and mutants, which can change while the version does not.
+    /// A hash of all instances and mutants. It detects builds that differ despite an equal
+    /// `version`.
     pub catalogue: String,
-    /// See `arguments::of_run`.
+    /// The command-line arguments that all shards must share. See `arguments::of_run`.
     pub arguments: Vec<String>,
     pub work: Work,
-    /// The number of units in all shards.
+    /// The number of instances, mutants or seeds across all shards.
     pub total: u64,
 }
 

@@ -19,17 +19,19 @@ use crate::reports::report::Outcome;
 /// The summary is laid out for this many columns, even on a wider terminal.
 const WIDTH_MAX: usize = 80;
 
-/// A headline property with the verdict of this run.
+/// A property that the summary highlights, with its worst verdict across the checked instances.
 pub struct Judged<'a> {
     pub headline: Headline,
     pub kind: &'static str,
     pub shown: Shown,
-    /// An exhaustively searched instance in which the property holds, if it holds.
+    /// The exhaustively searched instance whose bounds the summary shows. It is set only if the
+    /// property holds.
     example: Option<&'a Report>,
 }
 
 impl<'a> Judged<'a> {
-    /// `None` if the run did not check the property.
+    /// Combines the verdicts on `headline` from `reports`. Returns `None` if no report has the
+    /// property.
     pub fn of(headline: Headline, reports: &'a [Report]) -> Option<Self> {
         let is_named = |report: &&Report| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
@@ -41,7 +43,8 @@ impl<'a> Judged<'a> {
                     continue;
                 }
                 let shown = match Shown::of(report, property) {
-                    // A reduction that this property depends on may have failed its check.
+                    // Do not trust "holds" in a failed instance. The failure may be an unsound
+                    // reduction, which would invalidate this verdict.
                     Shown::Holds if report.outcome() == Outcome::NotAsExpected => Shown::Undecided,
                     shown => shown,
                 };
@@ -70,7 +73,7 @@ impl<'a> Judged<'a> {
         })
     }
 
-    /// The main bounds of the example instance, which end the property's line.
+    /// Formats the main bounds of `self.example` as a suffix for the property's summary line.
     fn bounds(&self, presentation: &Presentation) -> String {
         let bounds = self.example.zip(presentation.largest_bounds);
         let bounds = bounds.map(|(report, describe)| describe(&[&report.parameters]));
@@ -109,7 +112,8 @@ fn is_brief(entry: &dyn Entry) -> bool {
     entry.presentation().headlines.len() < 2
 }
 
-/// Prints the headline properties of the last model of `checked`, which is a prefix of `all`.
+/// Prints the summary of the last model in `checked`. `all` lists every model of the run, and
+/// `checked` lists the models that have finished so far.
 pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     let &(entry, reports) = checked.last().expect("a model was checked");
     let brief = all.iter().filter(|entry| is_brief(**entry));
@@ -125,7 +129,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // The summary of all models has no blank lines, so that it fits a screen.
+    // If the run includes one-line models (`name_width` is set), omit the blank line after each
+    // model, so that the summary of all models fits on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),
@@ -133,7 +138,7 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     }
 }
 
-/// Whether the summary of several models has a line on liveness.
+/// Whether the summary covers several models and shows at least one liveness property.
 pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
     let has_line = |&(entry, reports): &Checked<'_>| {
         let headlines = entry.presentation().headlines.into_iter();
@@ -143,7 +148,7 @@ pub fn shows_liveness(checked: &[Checked<'_>]) -> bool {
     checked.len() > 1 && checked.iter().any(has_line)
 }
 
-/// Explains the marks of the summary.
+/// Prints the legend for ✓ and ✗.
 pub fn legend(all: &[&dyn Entry]) {
     match (all.iter()).any(|entry| entry.presentation().largest_bounds.is_some()) {
         true => paragraph(
@@ -240,8 +245,7 @@ fn trouble(reports: &[Report]) -> Option<String> {
     (!text.is_empty()).then_some(text)
 }
 
-/// Prints the last lines of a run: the totals and the result.
-/// `walked` is the outcome of the swarms.
+/// Prints the totals and the overall result. `walked` is the outcome of the random walks.
 pub fn totals(
     reports: &[Report],
     walked: Outcome,
@@ -251,7 +255,7 @@ pub fn totals(
 ) {
     let chance: f64 = reports.iter().map(|report| report.collision_chance).sum();
     let verdicts = reports.iter().map(|report| report.properties.len()).sum();
-    // Without tenths of a second, the line of a long run still fits into 80 columns.
+    // Omit the tenths of a second for a long run, so that the line fits in 80 columns.
     let decimals = usize::from(elapsed.as_secs() < 99);
     paragraph(&format!(
         "{}, {}, {}, {:.decimals$} s, collision risk {chance:.0e}.",

@@ -1,4 +1,5 @@
-//! The short swarms that end the default run.
+//! Runs a short swarm test at the end of the default run. A *swarm* is a set of random walks, each
+//! with a random subset of the model's features.
 
 use std::ops::ControlFlow;
 use std::time::Instant;
@@ -24,10 +25,10 @@ const WALKS: Walks = Walks {
     steps: 2000,
 };
 
-/// `--deep` takes this many batches of [`WALKS`].
+/// With `--deep`, each model runs this many batches of [`WALKS`].
 const DEEP_BATCHES: usize = 100;
 
-/// The result of one model's swarm.
+/// The result of one model's swarm test: random walks, each with a random subset of the features.
 pub struct ShortSwarm<'a> {
     entry: &'a dyn Entry,
     report: Report,
@@ -55,7 +56,8 @@ impl<'a> ShortSwarm<'a> {
         Ok(swarm)
     }
 
-    /// Takes one batch of walks in this process. The walks with lower seeds must have passed.
+    /// Runs one batch of walks in this process. The result covers all seeds from 0, so the walks
+    /// before `first_seed` must already have passed.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -104,7 +106,9 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// A batch that did not pass is repeated here, because its report needs the model.
+    /// Adds the next batch to the totals. `passed` is `None` if the batch did not pass in its child
+    /// process. The batch is then rerun in this process, because building its report needs the
+    /// model.
     fn add_batch(
         &mut self,
         passed: Option<child::States>,
@@ -136,7 +140,8 @@ impl<'a> ShortSwarm<'a> {
         Ok(())
     }
 
-    /// Walks are never exhaustive, so taking all of them without a violation is a success.
+    /// The overall result. Random walks are never exhaustive, so finishing all walks without a
+    /// violation counts as a pass.
     pub fn outcome(&self) -> Outcome {
         match self.report.outcome() {
             Outcome::NotExhausted if self.is_finished => Outcome::AsExpected,
@@ -148,8 +153,8 @@ impl<'a> ShortSwarm<'a> {
         json::swarm(&self.entry.presentation(), &self.report, self.seeds);
     }
 
-    /// Prints the violation and the command that repeats its walk, or the events that never
-    /// occurred.
+    /// Explains a failure. For a violation, prints the counterexample and the command that
+    /// reproduces it. Otherwise lists the required events that no walk reached.
     pub fn print_violation(&self, line: &CommandLine) {
         if self.outcome() == Outcome::NotAsExpected && !self.report.shows_bug() {
             for missing in (self.report.properties.iter()).filter(|it| it.holds == Some(false)) {
@@ -172,7 +177,8 @@ impl<'a> ShortSwarm<'a> {
     }
 }
 
-/// The states of a batch, if a child process takes all its walks without a violation.
+/// Runs one batch of walks in a child process. Returns the state counts if every walk finished
+/// without a violation.
 fn passes_in_child(model: &str, first_seed: u64, settings: &Settings<'_>) -> Option<child::States> {
     let arguments = [
         "simulate",
@@ -187,7 +193,7 @@ fn passes_in_child(model: &str, first_seed: u64, settings: &Settings<'_>) -> Opt
     (is_finished && child.has(Outcome::AsExpected)).then_some(child.states)
 }
 
-/// Prints the swarms' lines of the summary. Swarms with the same result share a line.
+/// Prints the results of the random walks. Consecutive models with the same result share a line.
 pub fn print_summary(swarms: &[ShortSwarm<'_>]) {
     let result = |swarm: &ShortSwarm<'_>| {
         (

@@ -151,14 +151,15 @@ pub fn has_flag(command: &Command, flag: &Arg) -> bool {
         || (command.get_subcommands()).any(|command| has_flag(command, flag))
 }
 
-/// Whether a model or an added command has its own flag named like `flag`. That flag prevails.
+/// Whether a model or a custom command defines a flag with the same name as `flag`. If so, the
+/// built-in `flag` is left out.
 fn is_taken(line: &CommandLine, flag: &Arg) -> bool {
     let added = line.commands.iter().map(|added| added.command());
     let mut commands = (line.models.iter().map(|model| model_command(*model))).chain(added);
     commands.any(|command| has_flag(&command, flag))
 }
 
-/// Adds flags to a model's command. A parameter with the same name takes precedence.
+/// Adds `flags` to a model's command. Skips a flag if the model has a parameter of the same name.
 fn with_flags(model: Command, flags: impl IntoIterator<Item = Arg>) -> Command {
     flags
         .into_iter()
@@ -177,7 +178,8 @@ fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> 
     command.args(hidden)
 }
 
-/// Whether a command other than `check`, `mutants` and `simulate` refuses this search flag.
+/// Whether `command` rejects the search flag `flag`. Do not call this for `check`, `mutants` or
+/// `simulate`.
 pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
     match (command, flag.get_id().as_str()) {
         ("list", "verbose") => false,
@@ -244,7 +246,8 @@ fn check(line: &CommandLine) -> Command {
     with_checked_models(line, check.args(&flags), &flags)
 }
 
-/// Lets `command` check all models or a named one. Each model's subcommand also takes `arguments`.
+/// Gives `command` an optional subcommand for each model, which also accepts `arguments`. Without a
+/// subcommand, `command` checks all models.
 fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let check = command
         .subcommand_value_name("MODEL")
@@ -337,7 +340,7 @@ fn explore(line: &CommandLine) -> Command {
         .global(true);
     let added = [stateright, allowed_hosts].into_iter();
     let added = added.filter(|flag| !is_taken(line, flag));
-    // These are the flags of `check`, which may come before or after the model's name.
+    // `explore` also accepts these flags of `check`, before or after the model's name.
     let unused = [property_argument(), engine_argument()].map(|flag| flag.hide(true));
     let flags = [&[liveness_argument()][..], &unused].concat();
     let explore = explore.arg(address).args(added).arg(instance_argument());
@@ -376,7 +379,8 @@ fn draw(line: &CommandLine) -> Command {
     with_models(line, draw, &arguments)
 }
 
-/// Gives `command` a subcommand for each model, which can open a mutant and takes `arguments`.
+/// Gives `command` a subcommand for each model. Each subcommand accepts `--instance`, `--mutant`
+/// and `arguments`.
 fn with_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let model = |entry: &&dyn Entry| {
         let model = model_command(*entry).arg(instance_argument()).arg(
@@ -463,7 +467,8 @@ fn coverage() -> Command {
         )
 }
 
-/// Whether the built-in `coverage` is offered. An added command of that name replaces it.
+/// Whether the built-in `coverage` command is available. Some model must declare features, and the
+/// program must not define its own `coverage` command.
 pub fn offers_coverage(line: &CommandLine) -> bool {
     (line.models.iter()).any(|model| !model.features().is_empty())
         && !(line.commands.iter()).any(|added| added.command().get_name() == COVERAGE)

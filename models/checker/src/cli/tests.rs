@@ -149,7 +149,7 @@ fn a_command_that_does_not_search_refuses_no_property_cache() {
     }
 }
 
-/// Counts to 100 in each of two instances, although it should stay below 3.
+/// A model with two instances. Each counts to 100, which violates the invariant `count < 3`.
 struct Counter<P>(PhantomData<fn() -> P>);
 
 thread_local! {
@@ -216,7 +216,8 @@ fn checked(models: &'static [&'static dyn Entry], words: &str) -> Vec<Value> {
         models,
         commands: &[],
     };
-    // With more threads, several instances are built at a time, and not on this thread.
+    // Use one thread. Otherwise worker threads would build the instances, and the thread-local
+    // `BUILT` would miss them.
     let words = words.split(' ').chain(["--threads", "1"]);
     let matches = syntax::command(&line).try_get_matches_from(words);
     let outcome = dispatch(&line, &matches.expect("the flags exist"));
@@ -295,7 +296,8 @@ fn fail_fast_goes_on_after_a_missing_witness_and_stops_at_the_next_violation() {
 fn a_search_that_keeps_growing_ends_if_it_has_found_a_bug_and_otherwise_begins_again() {
     let endless = format!("test check lanes --limit {}", u32::MAX);
     assert_eq!(checked(LANES, &endless).last(), Some(&u32::MAX.into()));
-    // The violation lies beyond the depth at which the first search stops.
+    // The first search stops on suspicion of unbounded growth before it reaches the violation. The
+    // search then restarts, so the model is built twice.
     let deep = checked(LANES, "test check lanes --limit 300 --safe 299");
     assert!(deep.ends_with(&[300.into(), 300.into()]), "{deep:?}");
 }
@@ -412,7 +414,7 @@ fn a_programs_own_shard_flag_and_merge_command_take_precedence() {
             models,
             commands: &[&Own],
         };
-        // Building every subcommand detects two flags with one name.
+        // `debug_assert` builds every subcommand, and panics if two flags have the same name.
         syntax::command(&line).debug_assert();
         let status = line.run(["test", "merge", "inner", "--shard", "7"].map(Into::into));
         assert_eq!(status, ExitCode::from(3));

@@ -43,7 +43,8 @@ pub enum Shown {
 }
 
 impl Shown {
-    /// An unfinished search shows "holds" only for a reachability property that has its witness.
+    /// Chooses the verdict to display. If the search is incomplete, "holds" becomes "undecided".
+    /// Reachability properties are exempt, because one example proves them.
     pub fn of(report: &Report, property: &PropertyReport) -> Self {
         match (property.holds, property.expected) {
             (Some(false), true) => Self::Violated,

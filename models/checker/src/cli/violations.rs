@@ -1,4 +1,4 @@
-//! Announces each violation on standard error, while its search goes on.
+//! Announces each violation on standard error without waiting for the search to end.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -17,7 +17,8 @@ pub struct Violations<'a> {
     what: &'a str,
     /// Whether the user requested only this instance. If not, expected violations are omitted.
     is_alone: bool,
-    /// Each violated property, and whether its announcement is still due.
+    /// The properties violated so far. The flag is true if the violation is waiting to be
+    /// announced.
     known: Mutex<Vec<(&'static str, bool)>>,
 }
 

@@ -9,7 +9,7 @@ macro_rules! modules {
     ($($name:literal),* $(,)?) => { [$(include_str!(concat!("page/", $name, ".js"))),*] };
 }
 
-/// Each module comes after those that it imports.
+/// The page's JavaScript modules. A module must come after all modules that it imports.
 const MODULES: &[&str] = &modules![
     "dom",
     "address",

@@ -20,7 +20,7 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, Intervention, Panel, ShownAction};
 use crate::search::erased::ErasedState;
 
-/// The same model with a relaxed parameter.
+/// A variant of the user's model in which a bound is raised or an option is changed.
 pub struct Relaxed {
     changes: Vec<Change>,
     query: String,
@@ -38,7 +38,8 @@ struct Change {
 #[derive(Serialize)]
 pub struct Bound {
     changes: Vec<Change>,
-    /// The URL query of the relaxed model. `run` encodes the same run in that model.
+    /// The URL query that opens the model with `changes` applied. The field `run` encodes the
+    /// user's run for that model.
     query: String,
     run: String,
     actions: Vec<Disabled>,
@@ -74,7 +75,8 @@ impl Change {
     }
 }
 
-/// Each valid relaxation of a selection. Numbers come first, because most bounds are numbers.
+/// Tries changing each parameter of the selected model, and returns the valid variants. Numeric
+/// parameters come first, because most bounds are numbers.
 pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
     let changes = parameters(entry, selection);
     let (numbers, choices): (Vec<Change>, Vec<Change>) =
@@ -91,7 +93,8 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
             exhibit: opened.exhibit,
         })
     };
-    // An error such as "--down-max 2 is more than --crashes 1" names the bounds that must rise too.
+    // Raising one bound alone may fail, as in "--down-max 2 is more than --crashes 1". In that
+    // case, retry and also raise every flag that the error names.
     let raised = numbers.iter().filter_map(|change| {
         let with_those_named = |why: String| {
             let is_named = |other: &&Change| why.split(' ').contains(other.flag.as_str());
@@ -107,7 +110,8 @@ pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
 }
 
 impl Exhibit {
-    /// The bounds that disable an action at the end of a run. Each action appears once.
+    /// Finds the bounds that disable actions in the last state of a run. Each disabled action is
+    /// listed under only one bound.
     pub(super) fn bounds(
         &self,
         relaxations: &[Relaxed],
@@ -134,7 +138,8 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // A switch that adds requests changes the scenario. It is not a bound.
+                // Ignore client requests that a non-numeric option enables. Such an option selects
+                // another scenario, so it does not count as a bound.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });
@@ -166,8 +171,8 @@ impl Exhibit {
 }
 
 impl Disabled {
-    /// Identifies the action. The crashes of a process differ only in the messages that they lose,
-    /// and count as one action.
+    /// Returns the key for detecting duplicate actions. All crashes of one process share a key,
+    /// because they differ only in which messages are lost.
     fn key(&self) -> String {
         match self.intervention {
             Some(Intervention::Crash) => format!("crash of {:?}", self.action.process),

@@ -25,12 +25,12 @@ pub struct Exhibition {
     pub opened: Opened,
     /// Where the model came from. `None` if a program passed it to the server directly.
     pub origin: Option<(&'static dyn Entry, Selection)>,
-    /// `None` unless the model is open for free play.
+    /// The settings of free play, the mode that lifts the model's bounds. `None` outside that mode.
     pub free: Option<Free>,
     pub searches: Arc<Searches>,
     stateright: Mutex<Option<StaterightPage>>,
     relaxations: OnceLock<Vec<Relaxed>>,
-    /// `None` if the instance is too large.
+    /// The cached graph of all reachable states, or `None` if the instance is too large.
     whole_graph: OnceLock<Option<StateGraph>>,
     trail: Trail,
 }
@@ -57,7 +57,8 @@ impl Exhibition {
     pub fn stateright(&self, limits: Limits) -> Result<StaterightPage, ServeError> {
         let mut page = lock(&self.stateright);
         match &*page {
-            // Stateright's server ends if it runs out of file descriptors.
+            // Reuse Stateright's server only if it is still running. It exits when it runs out of
+            // file descriptors.
             Some(page) if !page.has_ended() => Ok(page.clone()),
             _ => {
                 let opened = StaterightPage::serve(&self.opened.exhibit, limits)?;

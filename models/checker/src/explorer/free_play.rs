@@ -1,4 +1,5 @@
-//! Free play: a model whose bounds are lifted, and whose runs are shown a few states at a time.
+//! Implements *free play*, the Explorer mode that lifts a model's bounds. Runs can then be very
+//! long, so the page loads only a few states at a time.
 //!
 //! Free play uses the same model as the checker, with the parameters that [`FreePlay`] gives.
 
@@ -21,19 +22,20 @@ use crate::search::erased::ErasedModel;
 /// The part of a URL's query that selects free play.
 pub const QUERY: &str = "play=free";
 
-/// The settings of a model that is open for free play.
+/// The settings of a model in free play, the Explorer mode that lifts the model's bounds.
 pub struct Free {
-    /// The user's selection, with the flags of free play.
+    /// The model and flags that the user chose, plus the flags that free play adds.
     pub selection: Selection,
     pub play: FreePlay,
 }
 
 impl Free {
-    /// Opens a selection for free play. The model keeps only its safety properties.
+    /// Opens the chosen model with its bounds lifted. Only its safety properties are kept.
     pub fn open(entry: &dyn Entry, chosen: &Selection) -> Result<(Opened, Self), UsageError> {
         let missing = || UsageError(format!("{} has no free play", entry.name()));
         let declared = entry.presentation().free_play.ok_or_else(missing)?;
-        // The user's flags may be valid only together with those of free play.
+        // First open the model without the user's flags, because those flags may be valid only
+        // after the bounds are lifted.
         let plain = Selection {
             flags: Vec::new(),
             ..chosen.clone()
@@ -56,7 +58,7 @@ impl Free {
         Ok((Opened { about, exhibit }, Self { selection, play }))
     }
 
-    /// Whether free play fixes `flag`, so that the user cannot change it.
+    /// Whether `flag` is set to lift a bound, in which case the user cannot change it.
     pub fn fixes(&self, flag: &str) -> bool {
         pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
     }
@@ -66,15 +68,15 @@ fn pairs(flags: &str) -> impl Iterator<Item = (&str, &str)> {
     flags.split_whitespace().tuples()
 }
 
-/// A state with its picture, in the response of `/api/window`.
+/// One state in the response of `/api/window`, with the data for drawing the cluster.
 #[derive(Serialize)]
 pub struct WindowState {
     #[serde(flatten)]
     state: ShownState,
     scene: Option<Scene>,
-    /// The intervention, if any, of each action in `state.next`.
+    /// The visible effect, if any, of each action in `state.next`, such as a crash.
     interventions: Vec<Option<Intervention>>,
-    /// The limit of the model that the run has reached.
+    /// If the run has reached one of the model's limits, a sentence that names the limit.
     limit: Option<&'static str>,
 }
 
@@ -85,7 +87,8 @@ impl Exhibit {
         let arrivals = [None].into_iter().chain(arrivals);
         let states = part.states().zip(arrivals).zip(along(&self.claimed, part));
         let states = states.skip(skipped).map(|((state, arrival), claims)| {
-            // A long run accumulates thousands of requests that change nothing.
+            // Hide client requests that change nothing, because a long run accumulates thousands of
+            // them.
             let is_listed = |(_, next): &(_, Next)| {
                 next.number.is_some()
                     || next.panic.is_some()

@@ -36,7 +36,7 @@ pub fn host_name(text: &str) -> Result<String, String> {
 }
 
 impl Hosts {
-    /// `address` is the text that resolved to `listening`.
+    /// `address` is the `HOST:PORT` that the user gave, and `listening` is the IP it resolved to.
     pub fn new(address: &str, listening: IpAddr, allowed: Vec<String>) -> Self {
         Self {
             listening,
@@ -63,7 +63,8 @@ impl Hosts {
                 )),
             };
         }
-        // Images and frames send no `Origin`. A link from another site still opens the page.
+        // Requests for images and frames have no `Origin`, so check the `Sec-Fetch-*` headers too.
+        // Top-level navigation is allowed, so that links from other sites work.
         let site = request.header("Sec-Fetch-Site");
         let is_foreign = matches!(site, Some("cross-site" | "same-site"));
         match is_foreign && request.header("Sec-Fetch-Dest") != Some("document") {
@@ -73,7 +74,7 @@ impl Hosts {
     }
 
     fn is_ours(&self, host: &str) -> bool {
-        // An IP address cannot be rebound.
+        // DNS rebinding needs a host name, so a literal IP address is safe.
         let is_our_address = host.parse::<IpAddr>().is_ok_and(|address| {
             address.is_loopback() || address == self.listening || self.listening.is_unspecified()
         });

@@ -1,6 +1,7 @@
 //! Exports a run in the Informal Trace Format (Apalache's ADR-015), which Quint's tools also read.
 //!
-//! Each panel of the Explorer becomes a variable, and each of its facts a field.
+//! Each panel of the Explorer, such as a process, becomes an ITF variable. The values in the panel
+//! become the fields of that variable.
 
 use itertools::Itertools;
 use serde_json::{Map, Value as Json, json};
@@ -91,15 +92,17 @@ impl Opened {
         Ok(states.collect())
     }
 
-    /// Whether the cycle returns to the same values, and a second iteration repeats the first. The
-    /// model's own equality cannot decide that, because a quotient compares canonical forms.
+    /// Whether the cycle repeats with exactly the same exported values. This is tested by replaying
+    /// the cycle twice and comparing the two iterations. Comparing states with `==` is not enough,
+    /// because a quotient model compares their canonical forms.
     fn repeats_exactly(&self, numbers: &RunNumbers, start: usize) -> bool {
         let (end, mut twice) = (numbers.actions.len(), numbers.clone());
         twice.actions.extend_from_within(start..);
         let Ok(mut states) = self.itf_states(&twice) else {
             return false;
         };
-        // The action that leads to the cycle is not part of the cycle.
+        // The first iteration is entered by an action from outside the cycle. Overwrite that
+        // action, so that it does not affect the comparison.
         states[start][ACTION_TAKEN] = states[end][ACTION_TAKEN].clone();
         let mut states: Vec<Json> = states.into_iter().map(Json::from).collect();
         states.iter_mut().for_each(sort_unordered);
@@ -127,7 +130,8 @@ fn variables(state: &ErasedState, panels: &[Panel]) -> Variables {
     if let [panel] = panels
         && panel.name == "state"
     {
-        // The model has no processes. Its panel abbreviates small values, so read the state itself.
+        // This is the default view, which has one panel for the whole state. That panel collapses
+        // small values into text, so parse the state's `Debug` output instead.
         return match tree(&Tree::of(state)) {
             Json::Object(fields) if is_record(&fields) => fields,
             other => Map::from_iter([(panel.name.clone(), other)]),
@@ -145,7 +149,7 @@ fn is_record(fields: &Map<String, Json>) -> bool {
     !fields.is_empty() && !(fields.keys()).any(|key| key.starts_with('#') || key == "tag")
 }
 
-/// A record whose field names are distinct identifiers.
+/// Builds an ITF record, and turns the field names into distinct identifiers.
 fn record<'a>(fields: impl Iterator<Item = (&'a str, Json)>) -> Map<String, Json> {
     let mut record = Map::new();
     for (name, value) in fields {
@@ -154,7 +158,7 @@ fn record<'a>(fields: impl Iterator<Item = (&'a str, Json)>) -> Map<String, Json
         if name.is_empty() {
             name += "value";
         }
-        // ITF readers treat a record with the field `tag` as a variant.
+        // Also rename `tag`, because ITF readers treat a record with that field as a variant.
         while record.contains_key(&name) || name == "tag" {
             name.push('_');
         }

@@ -9,7 +9,7 @@ use crate::families::sections::Sections;
 use crate::families::selection::Selection;
 use crate::reports::listed::InstanceSummary;
 
-/// A model in `/api/models`.
+/// Builds the entry for `model` in the response of `/api/models`.
 pub fn listed(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter();
     let tours = tours.map(|tour| json!({ "tour": tour.name, "title": tour.title }));
@@ -31,7 +31,8 @@ pub fn listed(model: &dyn Entry) -> Value {
     })
 }
 
-/// Returns the front-page card of `model`. The card's `query` opens free play if it is offered.
+/// Returns the front-page card of `model`. If the model supports free play (lifted bounds), the
+/// card links to that mode.
 pub fn card(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter().map(|tour| {
         let texts = tour.runs.iter().flat_map(|run| &run.texts);

@@ -20,7 +20,7 @@ pub struct Parameter {
     pub choices: Vec<String>,
 }
 
-/// The parameters of a selection, in the order of their declarations.
+/// Lists the parameters of the selected model with their values, in declaration order.
 pub fn parameters(entry: &dyn Entry, selection: &Selection) -> Vec<Parameter> {
     let presentation = entry.presentation();
     let matches = selection.matches(entry).ok();

@@ -15,14 +15,15 @@ use crate::reports::svg::escaped;
 /// The width of the page's column for the diagram, in pixels.
 const DIAGRAM_WIDTH: u16 = 420;
 
-/// The responses that a page would request from the server.
+/// A static Explorer page. It embeds the responses that a live page would fetch from the server.
 #[derive(Default)]
 pub struct RecordedPage {
     runs: Vec<Value>,
     tour: Option<Value>,
 }
 
-/// The names and contents of the files that all pages share. They belong in the parent directory.
+/// Returns the name and contents of each file that all pages share. The caller must write these
+/// files one directory above the pages.
 pub fn shared_files() -> [(&'static str, String); 2] {
     let (light, dark) = (style(Colours::Light), style(Colours::Dark));
     let diagrams = format!("{light}@media (prefers-color-scheme: dark) {{{dark}}}\n");
@@ -42,13 +43,15 @@ impl RecordedPage {
     ) -> Result<(), NoSuchRun> {
         let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
-        // A recorded page cannot take other actions, so keep only the deliveries for the picture.
+        // The user cannot leave a recorded run, so drop the lists of enabled actions. Keep only the
+        // deliveries, which the picture of the cluster needs.
         for (state, picture) in run.states.iter_mut().zip(&mut scenes) {
             let all = state.next.drain(..).zip(picture.interventions.drain(..));
             let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);
             (state.next, picture.interventions) = deliveries.unzip();
         }
-        // The shared style sheet has the diagram's colours for both schemes.
+        // Strip the diagram's inline CSS, because the shared style sheet has both the light and the
+        // dark colours.
         let diagram = exhibit.diagram(numbers, DIAGRAM_WIDTH, Colours::Light)?;
         let diagram = diagram.map(|svg| svg.replacen(&escaped(&style(Colours::Light)), "", 1));
         self.runs.push(json!({
@@ -69,7 +72,7 @@ impl RecordedPage {
     /// Returns the page's HTML. `back` is the relative URL of the page that links to this page.
     pub fn html(self, back: &str) -> String {
         let data = json_line(&json!({ "back": back, "runs": self.runs, "tour": self.tour }));
-        // A model's text must not end the script element.
+        // Escape `<`, so that a `</script>` in the model's text cannot close the element.
         let data = data.replace('<', "\\u003c");
         let recording =
             format!("<script type=\"application/json\" id=\"recording\">{data}</script>");

@@ -12,7 +12,8 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, InFlight, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
-/// In free play, a link that cannot deliver keeps this many messages and loses the rest.
+/// The number of messages that may queue on a link that cannot deliver. If the model's bounds are
+/// lifted (free play), the scheduler drops the excess.
 const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
@@ -30,20 +31,20 @@ enum Class {
     Loss,
 }
 
-/// Why Play has stopped before its last step.
+/// The reason why the scheduler stopped before taking all requested steps.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Halt {
     /// The last step violated a property.
     Violation,
-    /// No action is left that Play may take.
+    /// The scheduler is not allowed to take any of the enabled actions, or none is enabled.
     Idle,
 }
 
 /// The response of `/api/play`.
 #[derive(Serialize)]
 pub struct Played {
-    /// The numbers of the actions that were taken.
+    /// The index of each chosen action among the successors of its state.
     actions: Vec<usize>,
     halt: Option<Halt>,
 }
@@ -85,7 +86,8 @@ impl Scheduler<'_> {
         let weighted = weighted.collect_vec();
         let class = match weighted.iter().map(|(_, weight)| weight).sum() {
             0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
-            // A disruption may be the only way forward, as when it aborts a stalled transaction.
+            // All enabled classes have weight 0, so fall back to a disruption. It may be the only
+            // way forward, for example by aborting a stalled transaction.
             0 => Class::Disruption,
             total => {
                 let (drawn, mut sum) = (self.random.u32(..total), 0);
@@ -100,7 +102,8 @@ impl Scheduler<'_> {
         self.random.choice(numbers.collect_vec())
     }
 
-    /// `Work` has weight 1,000, so other weights are roughly frequencies per 1,000 steps.
+    /// Returns the relative probability of choosing `class`. `Work` has weight 1,000, so the other
+    /// weights are roughly frequencies per 1,000 steps.
     fn weight(&self, class: Class, is_busy: bool) -> u32 {
         match class {
             Class::Work => 1000,
@@ -153,8 +156,9 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether a step begins a violation. Free play continues through expected violations, because
-    /// a weakly consistent object violates a dozen guarantees by design.
+    /// Whether this step newly violates a safety property. Free play (the mode with lifted bounds)
+    /// ignores expected violations, because a weakly consistent object violates a dozen guarantees
+    /// by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

@@ -31,7 +31,7 @@ pub struct Search {
     interrupt: AtomicBool,
     progress: Mutex<Progress>,
     phase: Mutex<String>,
-    /// The result, or the message of a panic.
+    /// The search's result, or its panic message. `None` while the search is running.
     found: Mutex<Option<Result<Found, String>>>,
 }
 

@@ -35,7 +35,7 @@ use crate::search::limits::Limits;
 const WIDTH: u16 = 900;
 /// Beyond this many open models, the server closes those that are not in use.
 const OPEN_MAX: usize = 64;
-/// The maximum number of steps that one request may play, and of states in a window.
+/// The maximum number of steps for `/api/play`, and of states for `/api/window`.
 const STEPS_MAX: usize = 1000;
 
 /// The page that the server shows at `/`.
@@ -44,7 +44,7 @@ pub enum Front {
     /// The first model.
     #[default]
     Model,
-    /// The cards of the tours and the models.
+    /// An overview with a card for each tour and each model.
     Cards,
     /// Stateright's Explorer of the first model.
     Stateright,
@@ -56,7 +56,7 @@ pub struct ServerSettings {
     pub front: Front,
     pub limits: Limits,
     pub allowed_hosts: Vec<String>,
-    /// The selection that opened the first model.
+    /// The names and flags with which the first model was opened.
     pub first: Option<Selection>,
 }
 
@@ -64,7 +64,8 @@ pub struct Server {
     models: &'static [&'static dyn Entry],
     /// The default model, for requests that do not name one.
     first: Arc<Exhibition>,
-    /// The other open models, keyed by selection and by whether they are in free play.
+    /// The other open models. The `bool` in the key is true for free play, the mode that lifts a
+    /// model's bounds.
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
     /// Each model's item of `/api/models`, computed on first use.
     listed: Vec<OnceLock<String>>,
@@ -119,7 +120,8 @@ impl Server {
         self.hosts.admit(request).map_err(|why| Refused(403, why))?;
         let (path, query) = (request.path.as_str(), request.query.as_str());
         if path == "/stateright" {
-            // Stateright's page has relative links, which need the slash.
+            // Redirect to add the trailing slash, which the relative links on Stateright's page
+            // need.
             let mark = if query.is_empty() { "" } else { "?" };
             return Ok(Response::redirect(format!("/stateright/{mark}{query}")));
         }
@@ -253,8 +255,8 @@ impl Server {
         Ok(())
     }
 
-    /// Forwards a request to Stateright's Explorer. Its page requests absolute paths without a
-    /// query, so the referrer selects the model.
+    /// Forwards a request to Stateright's Explorer. Stateright's page omits the query from its own
+    /// requests, so the model is then taken from the query in the `Referer` header.
     fn stateright(&self, request: &Request, path: &str) -> Result<Response, Refused> {
         let referrer = request
             .header("Referer")
@@ -270,7 +272,8 @@ impl Server {
             page.begin(mutant.map(|it| it.breaks));
         }
         let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
-        // Under `/stateright/`, programs may match on the names of properties.
+        // Replace property names with titles only if Stateright's Explorer is the front page.
+        // Otherwise keep the names, because programs that read `/stateright/` may match on them.
         let entry = find(self.models, about.model).ok();
         let titles = Titles::of(entry.filter(|_| self.front == Front::Stateright));
         let model = format!("{} ({}{mutant})", about.model, about.instance);
@@ -306,9 +309,10 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
     value.transpose()
 }
 
-/// Responds with the states of a free-play run, starting at the query's step `from`.
+/// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // A liveness property's status depends on the steps before the window.
+    // Only free play (the mode with lifted bounds) may start in the middle of a run, because it has
+    // no liveness properties. Their status would depend on the omitted steps.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,
@@ -358,14 +362,15 @@ fn diagram(
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
     let from = parsed(query, "from", "a number of steps")?;
-    // Only free-play models are required to draw diagrams that start in a non-initial state.
+    // Honour `from` only in free play, the mode with lifted bounds. Other models may be unable to
+    // draw a run that starts in a non-initial state.
     let diagram = match from.filter(|_| exhibition.free.is_some()) {
         Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
         None => exhibit.diagram(numbers, width, colours)?,
     };
     match diagram {
         Some(svg) => Ok(Response::new("image/svg+xml", svg)),
-        // A browser logs a 404 as an error.
+        // The page can ask for an empty response, because a browser would log a 404 as an error.
         None if query_value(query, "missing").as_deref() == Some("empty") => {
             Ok(Response::new("image/svg+xml", ""))
         }
@@ -373,7 +378,8 @@ fn diagram(
     }
 }
 
-/// The methods that reach [`Server::route`] for a path. `HEAD` reaches it as `GET`.
+/// Returns the HTTP methods that [`Server::route`] handles for `path`. `HEAD` is not listed,
+/// because it is converted to `GET` first.
 fn methods(path: &str) -> &'static [&'static str] {
     match stateright_path(path).unwrap_or(path) {
         "/api/stop" | "/.runtocompletion" => &["POST"],

@@ -15,7 +15,8 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, Panel};
 use crate::search::erased::{ErasedModel, ErasedState};
 
-/// The maximum number of states in a complete graph. Larger ones are unreadable and slow to draw.
+/// The maximum number of states for which the whole graph is drawn. Larger graphs are unreadable
+/// and slow to draw.
 const WHOLE_MAX: usize = 120;
 /// The maximum number of states in the graph around one state.
 const NEARBY_MAX: usize = 16;
@@ -91,8 +92,9 @@ impl StateGraph {
         Some(graph)
     }
 
-    /// The states of `end`, which is the last part of the run of `numbers`, and the nearest
-    /// successors of its last state.
+    /// Builds the graph around the last state of a run. `numbers` encodes the whole run, and `end`
+    /// holds its last few steps. The graph has the states of `end` and the nearest successors of
+    /// the last state.
     pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
         let mut graph = Self {
             nodes_max: NEARBY_MAX,
@@ -126,7 +128,7 @@ impl StateGraph {
         self.nodes.iter().position(|node| node.state == *state)
     }
 
-    /// Adds as many of a node's transitions as fit. Faults come last.
+    /// Adds the outgoing transitions of node `from` until the graph is full. Faults are added last.
     fn expand(&mut self, exhibit: &Exhibit, from: usize) {
         let (state, run) = (self.nodes[from].state.clone(), self.nodes[from].run.clone());
         let successors = exhibit.successors(&state).enumerate();

@@ -1,4 +1,4 @@
-//! Replays a tour in its model to find the address of each stop.
+//! Replays a guided tour to find the URL of each *stop*, which is a state with commentary.
 
 use crate::families::entry::{Entry, Subject, no_flags};
 use crate::reports::address::RunNumbers;
@@ -6,7 +6,8 @@ use crate::reports::listed::UsageError;
 use crate::reports::tours::{Stop, Tour};
 
 impl Tour {
-    /// Replays the tour in this model, and returns its stops in order.
+    /// Replays the tour on the model `entry`, and returns the states that have commentary, in
+    /// order.
     ///
     /// # Errors
     ///

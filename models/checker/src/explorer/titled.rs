@@ -12,7 +12,7 @@ use crate::reports::listed::MutantSummary;
 use crate::reports::opened::{About, Opened};
 use crate::reports::presentation::Presentation;
 
-/// The titles of one model.
+/// Maps the names of a model's properties and fairness assumptions to human-readable titles.
 pub struct Titles(Option<Presentation>);
 
 /// A property or a fairness assumption with its title.
@@ -31,7 +31,7 @@ pub struct TitledMutant {
     breaks_title: &'static str,
 }
 
-/// An [`About`] whose mutant has been moved out and titled.
+/// Serialises like [`About`], but the mutant also has the title of the property that it violates.
 #[derive(Serialize)]
 struct TitledAbout {
     #[serde(flatten)]
@@ -40,7 +40,7 @@ struct TitledAbout {
     mutant: Option<TitledMutant>,
 }
 
-/// A [`ShownRun`] whose fairness assumptions have been moved out and titled.
+/// Serialises like [`ShownRun`], but each fairness assumption also has a title.
 #[derive(Serialize)]
 pub struct TitledRun {
     #[serde(flatten)]
@@ -50,7 +50,7 @@ pub struct TitledRun {
 }
 
 impl Titles {
-    /// A model that is served without an entry uses its names as titles.
+    /// Takes the titles from `entry`. If `entry` is `None`, each name is its own title.
     pub fn of(entry: Option<&dyn Entry>) -> Self {
         Self(entry.map(Entry::presentation))
     }

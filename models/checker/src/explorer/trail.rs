@@ -1,5 +1,5 @@
-//! Follows runs incrementally. A run of free play has thousands of steps, and each request names a
-//! run that differs from the previous request's run only at the end.
+//! Replays runs incrementally. With a model's bounds lifted, a run can have thousands of steps. The
+//! runs of consecutive requests differ only at the end, so their common prefix is reused.
 
 use std::sync::Mutex;
 
@@ -9,13 +9,13 @@ use crate::reports::exhibit::Exhibit;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
 
-/// The latest run that was followed in one model, with its numbers.
+/// Caches the most recently replayed run of one model, together with its encoding.
 #[derive(Default)]
 pub struct Trail(Mutex<Option<(RunNumbers, Run<ErasedModel>)>>);
 
 impl Trail {
-    /// The part of a run that begins after `from` steps, or its last state if the run is shorter.
-    /// A cycle is ignored.
+    /// Replays the run that `numbers` encodes, and returns it without its first `from` steps. If
+    /// the run is shorter, only its last state is returned. `numbers.cycle` is ignored.
     pub fn follow(
         &self,
         exhibit: &Exhibit,

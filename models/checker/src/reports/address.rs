@@ -1,4 +1,5 @@
-//! Explorer addresses: a run encoded as the numbers of its initial state and its actions.
+//! Encodes a run for the Explorer's URLs, as the index of its initial state and the index of each
+//! action.
 
 use std::fmt::{self, Display};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -68,7 +69,7 @@ impl RunNumbers {
         }
     }
 
-    /// The numbers in a URL that [`address_of_run`] made.
+    /// Parses the encoded run from a URL that [`address_of_run`] returned.
     pub(crate) fn of_address(address: &str) -> Option<Self> {
         address.split_once("#/steps/")?.1.parse().ok()
     }
@@ -104,7 +105,7 @@ impl RunNumbers {
         }
     }
 
-    /// The finite run that Stateright's Explorer can open, which has no stuttering step.
+    /// Removes the cycle marker and the stuttering steps, which Stateright's Explorer cannot open.
     pub(crate) fn for_stateright(mut self) -> Self {
         self.actions.retain(|number| *number < STUTTERING);
         Self {
@@ -165,7 +166,8 @@ pub enum NoSuchRun {
     /// No enabled action has the requested text. The fields are the step and the text.
     #[error("step {0} has no action “{1}”: use the exact text that the Explorer shows")]
     Action(usize, String),
-    /// The run does not return to the start of its cycle. The field counts the steps before it.
+    /// The run does not return to the start of its cycle. The field is the number of steps before
+    /// the cycle.
     #[error("the run has no such cycle: it does not end in the state after step {0}")]
     Cycle(usize),
 }
@@ -181,11 +183,11 @@ pub(crate) enum Leads {
     ToPanic(String),
 }
 
-/// A stuttering step is encoded as this offset plus the position of its action. The numbering of
-/// the other steps skips stuttering steps.
+/// A stuttering step is encoded as this offset plus its index among all actions of the state. Any
+/// other step is encoded as its index among the actions that change the state.
 const STUTTERING: usize = 1_000_000;
 
-/// The actions of a state that an address can name, with their numbers.
+/// Pairs each action of `state` with the number that encodes it in a URL. Omits actions that panic.
 fn addressed<M>(model: &M, state: &M::State) -> impl Iterator<Item = (M::Action, usize)>
 where
     M: Model<Action: Clone>,
@@ -198,7 +200,7 @@ where
     })
 }
 
-/// The actions of a state, and where each leads.
+/// Tries each action of `state`, and reports whether it changes the state, stutters or panics.
 pub(crate) fn numbered<M>(model: &M, state: &M::State) -> impl Iterator<Item = (M::Action, Leads)>
 where
     M: Model<Action: Clone>,

@@ -35,7 +35,7 @@ fn within(path: &str, old: &Tree, new: &Tree) -> Option<Vec<String>> {
     match (shape, old, new) {
         _ if shape != new_shape => None,
         (("", Brackets::Curly), ..) => Some(in_set_or_map(path, old, new)),
-        // A wrapper adds nothing to the path.
+        // Look inside a newtype without adding an index to the field path.
         ((_, Brackets::Round), [old], [new]) => within(path, &old.value, &new.value),
         _ if old.len() != new.len() => None,
         _ => {
@@ -56,7 +56,8 @@ fn within(path: &str, old: &Tree, new: &Tree) -> Option<Vec<String>> {
     }
 }
 
-/// Ignores order, because equal hash sets may print in different orders.
+/// Describes the differences between two sets or maps. Members are matched by key, because equal
+/// hash sets may print in different orders.
 fn in_set_or_map(path: &str, old: &[Part], new: &[Part]) -> Vec<String> {
     let key = |part: &Part| part.label.clone().unwrap_or_else(|| part.value.to_string());
     let find = |parts, wanted: &str| <[Part]>::iter(parts).find(|part| key(part) == wanted);

@@ -131,7 +131,8 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             of_states(&|at, _| {
                 let so_far = &states[..=at];
-                // A case is waiting if its trigger has occurred since its goal last held.
+                // The property has one trigger and one goal per `case`. Find the first trigger
+                // since the goal last held, because that trigger is still waiting.
                 let waits = |case: usize| {
                     let goals = so_far.iter().rposition(|state| goal(model, state, case));
                     let next = goals.map_or(0, |goal| goal + 1);

@@ -1,8 +1,8 @@
 //! Records how a search ended and which reduction it used.
 //!
-//! The released [`CheckReport`](super::report::CheckReport) cannot gain a field, so it stores these
-//! facts only as text. The `of_released` functions parse that text for programs that have only such
-//! a report. Quorate's own checks pass the typed values.
+//! [`CheckReport`](super::report::CheckReport) stores these facts only as text, because a new field
+//! would break its public API. If a caller has only a `CheckReport`, the `of_released` functions
+//! parse the facts back from that text. Quorate's own checks pass the typed values.
 
 use std::fmt::{self, Display};
 
@@ -14,11 +14,11 @@ pub(crate) enum Stop {
     Search(End),
     /// The search reached `--stop-at-states`.
     States,
-    /// Every property had a witness, and the user asked to stop there.
+    /// Every property had an example or a counterexample, and the user asked to stop at that point.
     Decided,
     /// The search reached the user's bound on the number of steps.
     Depth(usize),
-    /// The depth kept growing while the frontier did not.
+    /// The state space looks unbounded: the depth kept growing, but the frontier did not.
     Growth,
 }
 
@@ -66,22 +66,24 @@ impl Display for Stop {
     }
 }
 
-/// A search by subsumption.
+/// Describes a search that used subsumption. Such a search skips a state if another state differs
+/// from it only by having more messages.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Subsumption {
-    /// The number of states that differ in more than their messages.
+    /// The number of distinct states when messages are ignored.
     pub tuples: usize,
     pub is_merged: bool,
 }
 
 impl Subsumption {
-    /// The names of the subsumption verdict: first without merging, then with merging.
+    /// A report lists subsumption like a property, under one of these names. The second name
+    /// applies if the search also merged states.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
-    /// The name and the reason of the subsumption verdict.
+    /// Returns the `name` and the `reason` of the report entry that records subsumption.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

@@ -108,8 +108,8 @@ pub struct FoundVerdict {
     pub vacuous: bool,
     /// The number of states that the search had visited when it reported this verdict.
     pub states: usize,
-    /// The run to a counterexample or an example, as text of [`RunNumbers`]. For a liveness
-    /// property that holds with durations, this is the slowest run.
+    /// The counterexample or example, in the text form of [`RunNumbers`]. If a liveness property
+    /// holds and the timers have durations, this is the slowest run to the goal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<String>,
 }
@@ -120,15 +120,15 @@ pub struct Exhibit {
     pub(crate) typed: Arc<dyn Typed>,
 }
 
-/// The picture of a state.
+/// The data from which the Explorer draws the cluster in one state.
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// The intervention, if any, of each item of [`ShownState::next`].
+    /// The visible effect, if any, of each action in [`ShownState::next`], such as a crash.
     pub interventions: Vec<Option<Intervention>>,
 }
 
-/// The operations of an exhibit that need the model's concrete types.
+/// The operations of an `Exhibit` that need the model's concrete types.
 pub(crate) trait Typed: Send + Sync {
     fn panels(&self, state: &ErasedState) -> Vec<Panel>;
     fn action(&self, state: &ErasedState, action: &ErasedAction) -> ShownAction;
@@ -142,11 +142,11 @@ pub(crate) trait Typed: Send + Sync {
     fn search(&self, watched: Watched<'_>) -> Found;
 }
 
-/// The settings of a search, and callbacks for the results that [`Found`] cannot hold.
+/// The settings of a search, plus callbacks for results that are not part of the final [`Found`].
 #[derive(Clone, Copy)]
 pub(crate) struct Watched<'a> {
     pub settings: &'a Settings<'a>,
-    /// Receives the verdicts that are known while the search goes on.
+    /// Receives early verdicts while the search is still running.
     pub early: Option<&'a dyn Fn(Found)>,
     /// Receives the name and the worst-case time of each liveness property that has one.
     pub worst_case: &'a dyn Fn(&'static str, Duration),
@@ -161,7 +161,7 @@ struct TypedModel<M: Model, S> {
     search: Search<M>,
 }
 
-/// Searches a model for its properties.
+/// A function that checks a model's properties.
 type Search<M> =
     Box<dyn Fn(&M, &[Property<M>], &[Fairness<M>], Watched<'_>) -> Found + Send + Sync>;
 
@@ -212,7 +212,7 @@ impl<M: Checkable, S: Shows<M>> Typed for TypedModel<M, S> {
 }
 
 impl Found {
-    /// The result of a search of a model.
+    /// Converts the result of a search to the form that the Explorer shows.
     #[doc(hidden)]
     pub fn of<M>(model: &M, found: &Exploration<M>) -> Self
     where
@@ -311,7 +311,7 @@ impl Exhibit {
         }
     }
 
-    /// The same model, for another thread.
+    /// Returns a handle to the same model, which another thread can own.
     pub(crate) fn shared(&self) -> Arc<Self> {
         let (model, properties, fairness) = self.claimed.parts();
         Arc::new(Self {
@@ -324,7 +324,8 @@ impl Exhibit {
         })
     }
 
-    /// Whether the run at `address` is a witness of the property named `property`.
+    /// Whether the run in the Explorer URL `address` is a valid counterexample or example for the
+    /// property named `property`.
     #[doc(hidden)]
     pub fn confirms(&self, property: &str, address: &str) -> bool {
         let (model, properties, fairness) = self.claimed.parts();
@@ -410,7 +411,8 @@ impl Exhibit {
         Ok(run)
     }
 
-    /// The steps from a state, in the order of their numbers.
+    /// Yields each action that changes `state`, with the resulting state. An action's position in
+    /// this sequence is its index in `RunNumbers`.
     pub(crate) fn successors<'a>(
         &'a self,
         state: &'a ErasedState,
@@ -424,7 +426,8 @@ impl Exhibit {
         actions
     }
 
-    /// `None` if the action changes nothing, or if the model panics.
+    /// Applies `action` to `state`. Returns `None` if the action changes nothing or the model
+    /// panics.
     fn step(
         &self,
         state: &ErasedState,
@@ -435,7 +438,7 @@ impl Exhibit {
         Some((action, next))
     }
 
-    /// The picture of each state of a run.
+    /// Replays a run, and returns the data for drawing the cluster in each of its states.
     pub(crate) fn scenes(&self, numbers: &RunNumbers) -> Result<Vec<Picture>, NoSuchRun> {
         let run = numbers.follow(&self.claimed.model)?;
         let pictures = run.states().map(|state| Picture {

@@ -9,10 +9,11 @@ use super::run::RunReport;
 pub use super::run::listed;
 use crate::properties::{Condition, Property, Run};
 
-/// The heading of the messages in flight, in a state's lines.
+/// The prefix of the line that lists the messages in flight, in a printed state.
 const NETWORK: &str = "network ";
 
-/// Splits a state into its parts, such as processes. An indented line continues a part.
+/// Groups the lines of a printed state into parts, such as processes. An indented line belongs to
+/// the part above it.
 pub fn parts(state: &[String]) -> impl Iterator<Item = &[String]> {
     state.chunk_by(|_, next| next.starts_with(' '))
 }
@@ -54,14 +55,15 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the property was expected to hold, the report already prints the final state.
+    // If the run stutters at its end, `of_cycle` would list the final state. Skip that for an
+    // unexpected violation, whose report already prints the final state.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),
     }
 }
 
-/// The parts that stay the same in the cycle.
+/// Returns `sentence`, followed by the parts of the state that stay constant throughout the cycle.
 fn of_cycle(sentence: &str, report: &RunReport, begins: usize) -> Vec<String> {
     let is_constant = |part: &&[String]| {
         (begins..report.steps.len()).all(|at| parts(report.state(at)).contains(part))
@@ -73,7 +75,7 @@ fn of_cycle(sentence: &str, report: &RunReport, begins: usize) -> Vec<String> {
     }
 }
 
-/// The parts that the last step changes.
+/// Describes the parts of the state that the last step changes, with their old and new values.
 fn of_last_step(report: &RunReport) -> Vec<String> {
     let Some(last) = report.steps.len().checked_sub(1) else {
         return Vec::new();

@@ -8,10 +8,11 @@ use super::run::{RunReport, listed};
 /// The diagnosis lists at most this many distinct actions.
 const ACTIONS_MAX: usize = 30;
 
-/// A part counts as growing if it averages at least one new value per this many steps.
+/// A part of the state counts as growing if, on average, it takes a new value at least once in this
+/// many steps.
 const STEPS_PER_VALUE: usize = 8;
 
-/// The diagnosis of a search that has reached this depth, line by line.
+/// Returns the warning, as lines of text, for a search whose state space looks unbounded.
 pub(crate) fn diagnosis(depth: usize, run: Option<&RunReport>) -> Vec<String> {
     let mut lines = vec![format!(
         "The depth has reached {depth} while the frontier has not grown with it, so a part of the \
@@ -44,7 +45,8 @@ fn actions(run: &RunReport) -> Vec<String> {
     .collect()
 }
 
-/// Shows two values of each growing part of the state. A part's name is in its first column.
+/// Lists each growing part of the state, with a middle value and its newest value. Parts are
+/// matched across states by name, which is the first column of their text.
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

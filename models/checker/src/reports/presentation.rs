@@ -28,42 +28,45 @@ pub struct Presentation {
     /// Titles of properties and fairness assumptions. Each name is on a line of its own, and its
     /// title is on the next line, indented. Lines that begin with `#` are comments.
     pub titles: &'static str,
-    /// One sentence on why each expected violation occurs, in the format of `titles`. A sentence
-    /// may span several indented lines. Its key is `MODEL: PROPERTY`, or else `PROPERTY`, or else
-    /// `MODEL`.
+    /// Explanations of the expected violations, one sentence each, in the same format as `titles`.
+    /// A sentence may span several indented lines. A lookup tries the keys `MODEL: PROPERTY`,
+    /// `PROPERTY` and `MODEL`, in that order.
     pub reasons: &'static str,
-    /// The properties in the summary. A model with at most one headline gets a single line.
+    /// The properties that the summary highlights. If there are fewer than two, the summary prints
+    /// the whole model on one line.
     pub headlines: Vec<Headline>,
-    /// A property that several models share. The summary gives it one line after the last such
-    /// model, which must have several headlines. In its text, `{models}` stands for the models with
-    /// the worst verdict, and `{program}` for the program's name. The line has the bounds of the
-    /// last model.
+    /// A property that several models have in common. The summary prints it once, after the last of
+    /// those models and with that model's bounds. That model must have at least two `headlines`.
+    ///
+    /// The text may contain two placeholders. `{models}` becomes the models with the worst verdict,
+    /// and `{program}` becomes the program's name.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// Describes the main bounds of instances, given their parameters. The summary passes the one
-    /// instance that a line names.
+    /// Describes only the main bounds, for a line of the summary. The argument holds the parameters
+    /// of each instance to describe. The summary always passes one instance.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
     /// The instances that `list`, `--help` and the Explorer show first.
     pub headline_instances: Vec<&'static str>,
-    /// The groups of parameters in `--help` and in the Explorer, with the main one first. Each has
-    /// a heading and a space-separated list of flags without dashes. A flag belongs to the first
-    /// group that has it, and flags that the model lacks are ignored.
+    /// Groups the parameters in `--help` and in the Explorer. The main group comes first. Each
+    /// group is a heading and a space-separated list of flag names without leading dashes. A flag
+    /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// Returns the free-play settings of an instance or a mutant, given its parameters. If this is
+    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function takes an
+    /// instance or a mutant with its parameters, and returns the flags to apply. If this field is
     /// `None`, the Explorer offers only bounded instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
     /// The instance that the front page opens for free play. `None` means the default instance.
     pub free_play_instance: Option<&'static str>,
 }
 
-/// The flags that turn an instance into free play. Every flag needs a value, as in
-/// `--terms 1000`, and a later value replaces an earlier one.
+/// The flags for *free play*, the Explorer mode that lifts an instance's bounds. Every flag needs a
+/// value, as in `--terms 1000`. If a flag is repeated, the last value wins.
 ///
-/// If the model draws diagrams, it must also draw a run that begins in a state other than an
-/// initial one.
+/// Free play shows only a part of a long run. A model that draws diagrams must therefore accept a
+/// run that starts in a non-initial state.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct FreePlay {
@@ -71,7 +74,7 @@ pub struct FreePlay {
     pub fixed: String,
     /// The flags that the user may override.
     pub defaults: String,
-    /// The limits that remain, in sentences.
+    /// Text that tells the user which limits still apply.
     pub limits: String,
 }
 
@@ -103,7 +106,7 @@ impl Presentation {
         title.map_or(name, str::trim)
     }
 
-    /// Why a violation of a model's property is expected: see [`reasons`](Self::reasons).
+    /// Explains why `model` is expected to violate `property`. See [`reasons`](Self::reasons).
     pub fn reason(&self, model: &str, property: &str) -> Option<String> {
         let below = |key: &str| {
             let lines = self.reasons.lines().skip_while(|line| *line != key).skip(1);
@@ -145,7 +148,7 @@ fn all_parameters(parameters: &Value) -> String {
     }
 }
 
-/// A property in the summary. Its mark comes from the verdicts of the run.
+/// A property that the summary highlights. The actual verdicts determine whether it gets ✓ or ✗.
 #[derive(Clone, Copy, Debug)]
 pub struct Headline {
     pub(crate) property: &'static str,
@@ -156,8 +159,8 @@ pub struct Headline {
 }
 
 impl Headline {
-    /// The property with this name, in all instances that expect it to hold. `text` states it in a
-    /// few words, with its assumptions.
+    /// Creates a headline that covers every instance in which `property` should hold. `text` states
+    /// the property and its assumptions in a few words.
     pub fn holds(property: &'static str, text: &'static str) -> Self {
         Self {
             property,
@@ -177,7 +180,7 @@ impl Headline {
         }
     }
 
-    /// The property with this name, in one instance that expects it to hold.
+    /// Like `holds`, but covers only `instance`.
     pub fn holds_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
         Self {
             instance: Some(instance),

@@ -37,14 +37,14 @@ pub struct CheckReport {
     pub instance: String,
     /// All parameters of the instance.
     pub parameters: serde_json::Value,
-    /// The search that visited the states.
+    /// The engine that ran the search.
     pub engine: Engine,
     /// Whether every reachable state was visited.
     pub exhausted: bool,
     /// Why the search stopped, if it was not exhaustive.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
-    /// The panic of the model's own code that ended the search, if one did.
+    /// The panic that ended the search, if the model's code panicked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<PanicReport>,
     /// The counts of visited states.
@@ -170,7 +170,8 @@ pub struct PropertyReport {
     /// bounds within which it holds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// The counterexample's URL, if the Explorer serves this instance at its default address.
+    /// The counterexample's URL. It assumes that the Explorer serves this instance at the default
+    /// address.
     #[serde(skip)]
     pub address: Option<String>,
 }
@@ -180,8 +181,8 @@ impl PropertyReport {
         Subsumption::NAMES.contains(&self.name)
     }
 
-    /// Whether the verdict proves nothing because it is vacuous. A vacuous reduction is exempt,
-    /// because it removed nothing and so no other verdict depends on it.
+    /// Whether the verdict is vacuous and therefore proves nothing. The check of a reduction is
+    /// exempt: a vacuous reduction removed nothing, so no other verdict depends on it.
     pub(crate) fn is_worthless(&self) -> bool {
         self.vacuous && self.kind != "reduction"
     }
@@ -200,7 +201,7 @@ pub struct MutantReport {
     pub instance: &'static str,
     /// Whether the violation was found.
     pub found: bool,
-    /// The panic of the mutant's own code that ended the search, if one did.
+    /// The panic that ended the search, if the mutant's code panicked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<PanicReport>,
     /// The length of the shortest counterexample.
@@ -215,11 +216,11 @@ pub struct MutantReport {
     pub complete: bool,
     /// The shortest counterexample.
     pub counterexample: Option<RunReport>,
-    /// An explanation of the violation if the run is not enough, or the reason why no violation can
-    /// be found.
+    /// Extra lines that explain the violation, or explain why no violation can be found.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
-    /// The counterexample's URL, if the Explorer serves the mutant at its default address.
+    /// The counterexample's URL. It assumes that the Explorer serves the mutant at the default
+    /// address.
     #[serde(skip)]
     pub address: Option<String>,
 }
@@ -288,7 +289,8 @@ impl Outcome {
 }
 
 impl CheckReport {
-    /// Adds the verdict of a search by subsumption, which states the number of tuples.
+    /// Records that the search used subsumption, as an extra entry in `properties`. `tuples` is the
+    /// number of distinct states when messages are ignored.
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         let (name, reason) = Subsumption { tuples, is_merged }.verdict();
@@ -313,13 +315,15 @@ impl CheckReport {
         Stop::of_released(self.stopped.as_deref()?)
     }
 
-    /// If the search used subsumption, the number of *tuples*: distinct states when messages are
-    /// ignored. [`States::unique`] then counts the maximal states.
+    /// Returns the number of distinct states when messages are ignored, if the search used
+    /// subsumption. In such a search, [`States::unique`] counts only the states that no other state
+    /// subsumes.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }
 
-    /// Whether the search used merging, so that not all of its states are reachable.
+    /// Whether the search merged states by uniting their message sets. A merged state may be
+    /// unreachable.
     pub fn is_merged(&self) -> bool {
         self.subsumption().is_some_and(|it| it.is_merged)
     }
@@ -339,7 +343,7 @@ impl CheckReport {
         self.outcome_if(self.exhausted || self.stop().is_some_and(Stop::is_requested))
     }
 
-    /// `is_complete` says whether the search did all that was asked.
+    /// Like `outcome`, but the caller decides whether the search counts as complete.
     pub(crate) fn outcome_if(&self, is_complete: bool) -> Outcome {
         let properties = self.properties.iter().map(|p| self.outcome_of(p));
         let least = match (&self.panic, is_complete && !self.properties.is_empty()) {
@@ -353,7 +357,7 @@ impl CheckReport {
     /// The command-line arguments that select this model, this instance and its overridden
     /// parameters.
     pub fn arguments(&self) -> Vec<String> {
-        // Overridden parameters follow the instance's name.
+        // `self.instance` is the instance's name, followed by `name=value` for each override.
         let mut words = self.instance.split(' ');
         let instance = words.next().unwrap_or_default();
         let changed = words.filter_map(|word| Some(word.split_once('=')?.0));
@@ -410,7 +414,8 @@ where
     report_of_parts(named, engine, claimed.parts(), exploration, None, describe)
 }
 
-/// [`check_report`] for the parts of a [`Claimed`]. `only` restricts it to one verdict.
+/// Like [`check_report`], but takes the fields of a [`Claimed`] as a tuple. If `only` names a
+/// property, the report omits all other verdicts.
 pub(crate) fn report_of_parts<M>(
     (name, instance, parameters): Named,
     engine: Engine,
@@ -527,7 +532,7 @@ mod tests {
         assert_eq!(exit_code(report(true, false, Some(true))), 1);
         // A counterexample counts even if the search is incomplete.
         assert_eq!(exit_code(report(false, true, Some(false))), 1);
-        // A bound of the model was met, or the search was stopped.
+        // The property is undecided, because the search hit a bound of the model or was stopped.
         assert_eq!(exit_code(report(true, true, None)), 3);
         assert_eq!(exit_code(report(false, true, None)), 3);
         // A vacuous property fails the check.

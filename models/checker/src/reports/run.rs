@@ -10,7 +10,7 @@ use super::words::words;
 use crate::properties::Run;
 use crate::properties::validate::steps;
 
-/// The suffix of the event text that reports a message lost on a full link.
+/// An event's text ends with this phrase if a message was lost because its link was full.
 #[doc(hidden)]
 pub const LINK_IS_FULL: &str = "the link is full";
 
@@ -97,7 +97,8 @@ impl RunReport {
                 continue;
             }
             lines.push(format!("{:>3}. {}", at + 1, step.action));
-            // Always show a loss on a full link, because no action of the run explains it.
+            // Even if events are hidden, show a message lost on a full link, because no action in
+            // the run accounts for that loss.
             let events =
                 (step.events.iter()).filter(|it| with_events || it.ends_with(LINK_IS_FULL));
             lines.extend(events.map(|event| format!("       {event}")));

@@ -1,29 +1,30 @@
-//! Describes a liveness property that holds whichever tuple the system stabilises in. A tuple is a
-//! state without its messages.
+//! Describes a liveness property that holds no matter in which state the system stabilises. The
+//! check starts from each *tuple*, which is a state without its messages.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
 use serde::Serialize;
 
-/// The bounds and the assumptions of a verdict.
+/// The bounds and the assumptions under which a liveness property holds after stabilisation.
 #[derive(Clone, Debug, Serialize)]
 pub struct Settled {
     /// The name of the property.
     pub property: &'static str,
-    /// The maximum number of timeouts while the goal is pending, excluding those that can repeat.
+    /// The maximum number of timeouts before the goal is reached. Timeouts that can repeat, such as
+    /// idle heartbeats, are not counted.
     pub timeouts: u16,
-    /// The maximum number of those timeouts that start a campaign.
+    /// The maximum number of those timeouts that start a campaign for leadership.
     pub campaigns: u16,
     /// The maximum number of processes that stay down.
     pub down_max: usize,
-    /// The number of quiescent states after stabilisation that the search has kept.
+    /// The number of quiescent post-stabilisation states that the search stored.
     pub states: usize,
-    /// Each assumption, as a clause.
+    /// The assumptions, each worded as a clause of a sentence.
     pub assumptions: Vec<String>,
 }
 
 impl Settled {
-    /// The sentences below the verdict.
+    /// Returns the explanation that is printed below the verdict.
     pub(crate) fn reason(&self) -> Vec<String> {
         let counted = |count: u16, noun: &str| match count {
             1 => format!("1 {noun}"),

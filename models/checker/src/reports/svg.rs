@@ -57,7 +57,8 @@ pub(crate) fn escaped(text: &str) -> String {
             '<' => escaped.push_str("&lt;"),
             '>' => escaped.push_str("&gt;"),
             '"' => escaped.push_str("&quot;"),
-            // XML has no way to write the other control characters.
+            // Turn whitespace into spaces. Replace the other control characters, which XML cannot
+            // represent.
             '\n' | '\t' | '\r' => escaped.push(' '),
             control if control.is_control() => escaped.push('�'),
             other => escaped.push(other),
@@ -139,7 +140,7 @@ impl Svg {
         self.path(class, &way);
     }
 
-    /// A triangle that points to the left, where the application is.
+    /// A triangle that marks an output. It points left, towards the application's lifeline.
     pub fn told(&mut self, class: &str, (x, y): (i32, i32)) {
         let points = format!("{},{y} {},{} {},{}", x - 5, x + 4, y - 5, x + 4, y + 5);
         self.leaf("polygon", &[("class", &class), ("points", &points)]);

@@ -1,4 +1,4 @@
-//! The times that a check with durations reports.
+//! Reports worst-case times for models whose timers have durations.
 
 use std::time::Duration;
 
@@ -6,21 +6,22 @@ use serde::{Serialize, Serializer};
 
 use super::run::RunReport;
 
-/// The longest time that any run takes to reach the goal of a liveness property that holds. It is
-/// measured from stabilisation, or from a later trigger. In JSON, times are in milliseconds.
+/// The worst-case time to reach the goal of a liveness property. It is reported only if the
+/// property holds. The clock starts at stabilisation, or at the property's trigger if that is
+/// later. In JSON, times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WorstCase {
     /// The name of the property.
     pub property: &'static str,
-    /// `None` if the time is unbounded, because a run can satisfy the goal for arbitrarily long and
-    /// then leave it again.
+    /// The worst-case time, or `None` if it is unbounded. It is unbounded if the goal can hold for
+    /// arbitrarily long and then become false again.
     #[serde(rename = "milliseconds", serialize_with = "in_milliseconds")]
     pub time: Option<Duration>,
     /// The limit that [`Liveness::within`](crate::Liveness::within) has set.
     #[serde(rename = "deadline_milliseconds", serialize_with = "in_milliseconds")]
     pub deadline: Option<Duration>,
-    /// A run that takes this time.
+    /// A run that takes the worst-case time.
     #[serde(skip)]
     pub run: Option<RunReport>,
 }

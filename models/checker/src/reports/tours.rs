@@ -30,7 +30,7 @@ pub struct GuidedRun {
     pub actions: Vec<&'static str>,
     /// For an infinite run, the number of steps before its cycle.
     pub cycle: Option<usize>,
-    /// The texts, each with the number of steps before it.
+    /// The commentary. Each entry is a step count and the text to show after that many steps.
     pub texts: Vec<(usize, String)>,
 }
 
@@ -39,9 +39,9 @@ pub struct GuidedRun {
 pub struct Stop {
     /// The part of the URL that selects the model.
     pub subject: String,
-    /// The run, as text of [`RunNumbers`](crate::explorer::RunNumbers).
+    /// The run, in the text form of [`RunNumbers`](crate::explorer::RunNumbers).
     pub run: String,
-    /// The number of steps of the run before the text.
+    /// The commentary appears after this many steps of the run.
     pub at: usize,
     /// The text.
     pub text: String,

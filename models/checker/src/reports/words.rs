@@ -66,7 +66,8 @@ impl Brackets {
     }
 }
 
-/// The maximum length, in characters, of a compound value that is condensed to a leaf.
+/// `Tree::condensed` turns a compound value into a leaf only if it prints in at most this many
+/// characters.
 const SHORT: usize = 40;
 
 /// A value in words: its debug output without Rust's syntax.
@@ -111,8 +112,8 @@ impl Tree {
         }
     }
 
-    /// Flattens the tree. A variant takes the fields of the struct that it wraps, and a short value
-    /// becomes a leaf.
+    /// Flattens the tree. If a variant wraps a struct, the struct's fields move up into the
+    /// variant. A short value becomes a leaf.
     #[must_use]
     pub fn condensed(self) -> Self {
         let Self::Node {
@@ -173,7 +174,8 @@ impl Tree {
         let Some(brackets) = body.chars().next().and_then(Brackets::opened_by) else {
             return leaf();
         };
-        // `Debug` puts a space before the bracket only after a struct's name.
+        // Derived `Debug` output has a space before the bracket only for a struct: `Name { .. }`,
+        // but `Name(..)`. Text with any other spacing is prose, and becomes a leaf.
         let has_space = body.len() < behind_name.len();
         let is_struct = name.starts_with(char::is_uppercase) && brackets == Brackets::Curly;
         let Some(parts) = inside(body, brackets).filter(|_| has_space == is_struct) else {
@@ -258,7 +260,8 @@ fn quoted(text: &str) -> Option<&str> {
     (!ends_early && !is_escaped).then_some(inside)
 }
 
-/// The text between the leading bracket and its match, if that match ends the text.
+/// Strips the outer brackets from `text`. Returns `None` unless the opening bracket is closed by
+/// the last character.
 fn inside(text: &str, brackets: Brackets) -> Option<&str> {
     let end = closes(text, brackets)?;
     (end + 1 == text.len()).then(|| &text[1..end])
@@ -274,7 +277,7 @@ fn closes(text: &str, brackets: Brackets) -> Option<usize> {
     })
 }
 
-/// The pieces of a text between separators that are outside all brackets and quotation marks.
+/// Splits `text` at `separator`, except inside brackets or quotation marks.
 fn split(text: &str, separator: char) -> impl Iterator<Item = &str> {
     let mut outside = Outside::default();
     let mut rest = Some(text);

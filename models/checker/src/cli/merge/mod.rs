@@ -55,18 +55,20 @@ struct Merged {
 }
 
 impl Merged {
-    /// `shards` must not be empty.
+    /// Combines the reports of all shards of one run. `shards` must not be empty.
     fn of(mut shards: Vec<ShardReport>) -> Result<Self, String> {
         shards.sort_by_key(|shard| shard.header.shard.index);
         (shards.iter()).try_for_each(|other| require_same_run(&shards[0], other))?;
         require_each_once(&shards)?;
         let header = shards[0].header.clone();
-        // The stable sort undoes the round-robin assignment to shards.
+        // The work was assigned to the shards round-robin. A stable sort by position within the
+        // shard therefore restores the original order.
         let rounds = (shards.into_iter()).flat_map(|shard| shard.searches.into_iter().enumerate());
         let searches = rounds.sorted_by_key(|(round, _)| *round);
         let mut searches = searches.map(|(_, search)| search).collect_vec();
         let outcome = if header.work == Work::MutantWalks {
-            // Without shards, the walks stop as soon as a walk finds the mutant or panics.
+            // Drop the results after the first shard that found the mutant or panicked, because an
+            // unsharded run would have stopped there.
             let is_undecided = |search: &Search| search.outcome == Outcome::NotExhausted;
             searches = (searches.into_iter().take_while_inclusive(is_undecided)).collect();
             searches.last().map(|search| search.outcome)

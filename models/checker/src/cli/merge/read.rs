@@ -92,11 +92,13 @@ fn shards(name: &str, input: &mut dyn BufRead) -> Result<Vec<ShardReport>, Strin
 }
 
 impl Search {
-    /// The outcome is undecided until the shard's last line is read.
+    /// Parses one result line. `outcome` is a placeholder until `ended` reads the real outcome from
+    /// the shard's last line.
     fn parse(line: &str) -> serde_json::Result<Self> {
         Ok(Self {
             report: serde_json::from_str(line)?,
-            // In valid JSON, these characters can only be whitespace between tokens.
+            // Replacing tabs and carriage returns is safe, because valid JSON has them only between
+            // tokens.
             line: line.replace(['\t', '\r'], " "),
             outcome: Outcome::NotExhausted,
         })
@@ -108,7 +110,8 @@ impl ShardReport {
         format!("{self} is truncated: its last line is missing, so its job did not finish")
     }
 
-    /// Completes the report with the contents of its last line.
+    /// Validates the report against its closing line, and sets each search's outcome from
+    /// `statuses`.
     fn ended(mut self, shard: Shard, statuses: &[u8]) -> Result<Self, String> {
         if shard != self.header.shard {
             return Err(self.truncated());

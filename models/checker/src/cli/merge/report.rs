@@ -115,7 +115,7 @@ pub fn print(merged: &Merged) {
     }
 }
 
-/// Prints nothing for a search that finished with the expected verdicts.
+/// Prints the problems of one search. Prints nothing if it finished with the expected verdicts.
 fn findings(report: &Report, outcome: Outcome, work: Work) {
     let mut lines = Vec::new();
     let panic = report.panic.iter();

@@ -72,7 +72,8 @@ impl Session<'_> {
         outcomes.extend(&cells.outcomes);
         let skipped = instances.len() - outcomes.len();
         let checked = by_model(&models, &reports);
-        // The summary and the additional tables describe all default instances and properties.
+        // The summary and the additional tables are valid only if this process checked all default
+        // instances and properties.
         let is_whole = plan.is_whole && skipped == 0 && part.shard().is_none();
         let mut tables = Vec::new();
         let goes_on = |_: &&(&dyn Entry, _)| is_whole && !interrupt::is_set();
@@ -82,7 +83,8 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // `check MODEL` prints only the reports of exhaustive searches.
+        // Only the default run ends with random walks (swarms). `check MODEL` reports only
+        // exhaustive searches.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
             true => self.swarms(&models)?,
@@ -103,7 +105,8 @@ impl Session<'_> {
             swarms
                 .iter()
                 .for_each(|swarm| swarm.print_violation(self.line));
-            // The report of a single instance has already listed every verdict.
+            // Skip the summary for a single instance, whose report has already listed every
+            // verdict. Print it anyway if the model highlights some properties (`headlines`).
             let has_headlines =
                 |(entry, _): &(&dyn Entry, _)| !entry.presentation().headlines.is_empty();
             if is_whole && (reports.len() != 1 || checked.iter().any(has_headlines)) {
@@ -222,7 +225,8 @@ impl Session<'_> {
             true => 1,
             false => self.threads.min(count).clamp(1, LANES_MAX),
         };
-        // On a terminal, a run of several models shows each model's summary instead.
+        // Log a line per instance, except when several models are checked on a terminal. There,
+        // each model's summary replaces the lines of the instances that pass.
         let has_one_model = instances.iter().map(|it| it.entry.name()).all_equal();
         let logs_all = self.is_verbose || has_one_model || !stderr().is_terminal();
         let check = |index: usize| {
@@ -243,7 +247,8 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // With `--deep`, the state limit applies only to the cells.
+                // With `--deep`, the state limit applies only to the generated combinations of
+                // features, which `Cells::check` runs.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);
@@ -283,8 +288,9 @@ impl Session<'_> {
     }
 }
 
-/// Checks an instance, and prints a diagnosis if the depth keeps growing but the frontier does not.
-/// The model may still be finite, so the search then restarts, unless it has found a bug.
+/// Checks an instance. If the state space looks unbounded (the depth grows, but the frontier does
+/// not), the search stops and a diagnosis is printed. The model may still be finite, so the search
+/// then restarts without that heuristic, unless it has already found a bug.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
     engine: Engine,

@@ -18,7 +18,7 @@ mod check;
 mod mutants;
 mod simulate;
 
-/// How this run of the program searches and reports.
+/// The search and output settings of one invocation of the program.
 pub struct Session<'a> {
     line: &'a CommandLine,
     matches: &'a ArgMatches,
@@ -30,7 +30,8 @@ pub struct Session<'a> {
     caches_properties: bool,
     fails_fast: bool,
     is_verbose: bool,
-    /// The index and the progress of the first instance that is undecided.
+    /// The index and the progress samples of the first undecided instance. They are used to print
+    /// advice at the end.
     undecided: OnceLock<(usize, Vec<Progress>)>,
 }
 
@@ -51,14 +52,15 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Ends a run of several searches after Ctrl-C. A shard's report gets no closing line, so that
-    /// `merge` refuses it.
+    /// Reports that Ctrl-C interrupted a run of several searches. A shard's JSON report is
+    /// deliberately left without its closing line, so that `merge` rejects it.
     pub fn interrupted(&self) -> Outcome {
         self.remark(&interrupt::sentence());
         interrupt::outcome()
     }
 
-    /// Prints a sentence for people, which must not appear among JSON objects.
+    /// Prints a note for the user. In JSON mode it goes to standard error, to keep the output
+    /// valid.
     fn remark(&self, text: &str) {
         match self.format {
             Format::Table => paragraph(text),

@@ -15,7 +15,7 @@ use crate::reports::report::{MutantReport, Outcome};
 use crate::search::Settings;
 
 impl Session<'_> {
-    /// Looks for a mutant in its own instance.
+    /// Checks the mutant `name` in the instance that is declared to expose its bug.
     pub fn check_mutant(&self, entry: &dyn Entry, name: &str) -> Result<MutantReport, UsageError> {
         self.watch_mutant(entry, name, &|settings| {
             entry.check_mutant_with(name, settings)
@@ -31,7 +31,8 @@ impl Session<'_> {
         let watch = Watch::start(format!("{} mutant {name}", entry.name()));
         let progress = |progress: &Progress| watch.report(progress);
         let mut settings = self.settings(&progress);
-        // A mutant may violate other properties before it violates its target property.
+        // Do not stop at the first violation, because a mutant may violate other properties before
+        // its target property.
         settings.fails_fast = false;
         let report = check(&settings);
         watch.finish();

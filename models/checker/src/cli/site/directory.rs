@@ -11,7 +11,7 @@ use crate::reports::listed::UsageError;
 
 /// This file marks a directory whose files a new report may overwrite.
 const MARKER: &str = ".quorate-report";
-/// File systems limit the length of a name.
+/// The length to which file names are truncated, because file systems limit it.
 const NAME_MAX: usize = 100;
 
 pub struct Directory {

@@ -122,7 +122,8 @@ impl Writer<'_> {
         let mut traces = Vec::new();
         for (number, property) in (1..).zip(&report.properties) {
             let name = format!("{name}.{number}");
-            // The counterexample of a reduction is a run of the unreduced model.
+            // Do not replay the counterexample of a reduction check, because it is a run of the
+            // unreduced model.
             let address = (property.address.as_deref()).filter(|_| property.kind != "reduction");
             traces.push(self.trace(&selection, address, &name, &file)?);
         }
@@ -151,8 +152,9 @@ impl Writer<'_> {
         Ok((report, trace))
     }
 
-    /// Writes the page and the ITF file of the counterexample at an address. `None` if there is no
-    /// counterexample, or if it cannot be replayed. The instance's page then shows it as text.
+    /// Writes an HTML page and an ITF trace for the counterexample at the Explorer URL `address`.
+    /// Returns `None` if there is no counterexample, or if the replay fails. After a failed replay,
+    /// the instance's page shows the counterexample as text.
     fn trace(
         &self,
         selection: &Selection,
@@ -180,7 +182,7 @@ impl Writer<'_> {
         Ok(Some(trace))
     }
 
-    /// Returns the tour's file and title.
+    /// Writes the page of a guided tour, and returns its file name and title.
     fn tour(&mut self, tour: &Tour) -> Result<(String, &'static str), UsageError> {
         let (stops, mut page) = (tour.stops(self.entry)?, RecordedPage::default());
         for stop in stops.iter().unique_by(|stop| (&stop.subject, &stop.run)) {

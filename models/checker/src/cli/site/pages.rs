@@ -1,4 +1,4 @@
-//! The pages of a report that list results: the summary, the models and the instances.
+//! Renders the HTML report's summary page, model pages and instance pages.
 
 use itertools::Itertools;
 

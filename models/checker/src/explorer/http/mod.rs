@@ -22,9 +22,9 @@ use semantics::{Methods, Route};
 
 /// Connections beyond this limit wait in the operating system's queue.
 const CONNECTIONS_MAX: usize = 32;
-/// The time in which a client must send its request, and accept each part of the response.
+/// The timeout for reading a whole request, and for each write of the response.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The time for which input is discarded after the response.
+/// After responding, the server keeps reading and discarding input for at most this long.
 const LINGER: Duration = Duration::from_secs(1);
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
@@ -66,8 +66,8 @@ fn exchange(mut stream: &TcpStream, methods: Methods, route: &Route<'_>) -> io::
         Err(refusal) => refusal,
     };
     response.write(&mut stream, has_content)?;
-    // Closing a socket with unread input resets the connection, and the client may then lose the
-    // response (RFC 9112, section 9.6).
+    // Drain the input before closing. Closing a socket with unread input resets the connection, and
+    // the client may then lose the response (RFC 9112, section 9.6).
     stream.shutdown(Shutdown::Write)?;
     io::copy(&mut Timed(stream, Instant::now() + LINGER), &mut io::sink()).map(drop)
 }

@@ -5,11 +5,12 @@ use std::net::Ipv6Addr;
 
 use super::Response;
 
-/// The limit in bytes on each of the request line, the header section, the body and the trailers.
+/// The size limit in bytes. It applies separately to the request line, the headers, the body and
+/// the trailers.
 const PART_MAX: u64 = 256 << 10;
 const FIELDS_MAX: usize = 100;
 
-/// A request. No route reads a body.
+/// An HTTP request. The body is not kept, because no route reads it.
 #[derive(Debug, Default)]
 pub struct Request {
     pub method: String,
@@ -17,7 +18,7 @@ pub struct Request {
     pub path: String,
     /// The query, without the question mark.
     pub query: String,
-    /// If the target has an authority, `Host` is that authority.
+    /// The header fields. If the request target is an absolute URI, its authority replaces `Host`.
     pub headers: Vec<(String, String)>,
 }
 
@@ -50,15 +51,16 @@ impl Request {
             .filter_map(move |(other, value)| other.eq_ignore_ascii_case(name).then_some(&**value))
     }
 
-    /// The elements of a field that is a list, in lower case.
+    /// Splits the comma-separated header `name` into its elements, in lower case.
     fn list(&self, name: &str) -> Vec<String> {
         let elements = self.values(name).flat_map(|value| value.split(','));
         let elements = elements.map(|element| element.trim_ascii().to_ascii_lowercase());
         elements.filter(|element| !element.is_empty()).collect()
     }
 
-    /// Reads a request and discards its body. Sets `method` even for a refused request, if there is
-    /// a request line. `output` receives the interim response to `Expect`.
+    /// Reads a request and discards its body. `self.method` is set as soon as the request line is
+    /// read, even if the request is then refused. If the client expects `100 Continue`, that
+    /// response is written to `output`.
     pub(super) fn read(&mut self, input: &mut dyn BufRead, output: &mut dyn Write) -> Parsed<()> {
         let line = self.read_request_line(input)?;
         let [method, target, version] = line.split(' ').collect::<Vec<_>>()[..] else {
@@ -75,7 +77,7 @@ impl Request {
             _ => return bad("expected a version such as HTTP/1.1"),
         };
         self.headers = read_fields(input)?;
-        // Section 3.2.
+        // HTTP/1.1 requires exactly one valid `Host` header (RFC 9112, section 3.2).
         match self.values("Host").collect::<Vec<_>>()[..] {
             [] if is_legacy => {}
             [host] if is_authority(host) => {}
@@ -101,7 +103,7 @@ impl Request {
         }
     }
 
-    /// Accepts the four forms of section 3.2.
+    /// Parses the request target, in any of the four forms that RFC 9112 defines in section 3.2.
     fn set_target(&mut self, mut target: &str) -> Parsed<()> {
         if target.contains(|c: char| c.is_control() || "#\u{fffd}".contains(c)) {
             return bad("the target has an invalid character");
@@ -182,7 +184,7 @@ fn too_large(status: u16, part: &str) -> Response {
     Response::error(status, &format!("{part} may have at most {PART_MAX} bytes"))
 }
 
-/// The size of a body or a chunk.
+/// Parses the size of a body or a chunk, and refuses a size above `PART_MAX`.
 fn size(digits: &[u8], radix: u32, name: &str) -> Parsed<u64> {
     let digits = String::from_utf8_lossy(digits);
     if digits.is_empty() || !digits.chars().all(|digit| digit.is_digit(radix)) {
@@ -210,7 +212,8 @@ fn is_authority(text: &str) -> bool {
     }
 }
 
-/// Reads the next line into `line`, without its terminator. Returns `false` if the limit cuts it.
+/// Reads the next line into `line`, without its terminator. Returns `false` if `input` reaches its
+/// size limit before the line ends.
 fn read_line(input: &mut io::Take<&mut dyn BufRead>, line: &mut Vec<u8>) -> io::Result<bool> {
     line.clear();
     input.read_until(b'\n', line)?;
@@ -235,7 +238,7 @@ fn read_fields(input: &mut dyn BufRead) -> Parsed<Vec<(String, String)>> {
             let why = format!("a request may have at most {FIELDS_MAX} fields");
             return Err(Response::error(431, &why));
         }
-        // A folded line and a space before the colon both make the name invalid.
+        // The `is_token` check also rejects folded lines and a space before the colon.
         let line = String::from_utf8_lossy(&line);
         let Some((name, value)) = line.split_once(':').filter(|(name, _)| is_token(name)) else {
             return bad("expected a field such as Name: value");
@@ -255,7 +258,8 @@ fn discard(input: &mut dyn BufRead, bytes: u64) -> Parsed<()> {
     }
 }
 
-/// Section 7.1. The sizes and extensions count towards the limit on the body.
+/// Reads and discards a chunked body (RFC 9112, section 7.1). The chunk headers count towards the
+/// body's size limit.
 fn discard_chunks(input: &mut dyn BufRead) -> Parsed<()> {
     let (mut body, mut line) = (Read::take(input, PART_MAX), Vec::new());
     while read_line(&mut body, &mut line)? {

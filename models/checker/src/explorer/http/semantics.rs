@@ -8,7 +8,7 @@ pub type Methods = fn(&str) -> &'static [&'static str];
 /// Responds to a request whose method is allowed for its path. `GET` must have no effects.
 pub type Route<'a> = dyn Fn(&Request) -> Response + Sync + 'a;
 
-/// The methods that the server recognises. Others are not implemented for any path.
+/// The methods that the server recognises. Any other method gets status 501.
 const KNOWN: [&str; 8] = [
     "GET", "HEAD", "POST", "OPTIONS", "PUT", "DELETE", "PATCH", "TRACE",
 ];
@@ -30,7 +30,8 @@ pub fn respond(mut request: Request, methods: Methods, route: &Route<'_>) -> Res
         return conditionally(&request, has_representation, route);
     }
     let method = std::mem::replace(&mut request.method, "GET".to_owned());
-    // Only the route knows whether the path exists, and whether the client may know that.
+    // Probe the path with `GET`, so that a 403 or 404 takes precedence over the list of allowed
+    // methods. Only `route` knows whether the path exists and whether the client may see it.
     let probed = has_representation.then(|| route(&request));
     if let Some(refusal) = probed.filter(|response| matches!(response.status, 403 | 404)) {
         return refusal;
@@ -55,8 +56,9 @@ fn options(allow: String) -> Response {
     Response::new("text/plain", "").with_field("Allow", allow)
 }
 
-/// No response has an entity tag or a modification date. So only `*` can match, and the conditions
-/// on dates do not apply.
+/// Responds to `request`, subject to its `If-Match` and `If-None-Match` headers. This server sends
+/// no entity tags, so only `*` can match. It sends no modification dates either, so conditions on
+/// dates are ignored.
 fn conditionally(request: &Request, has_representation: bool, route: &Route<'_>) -> Response {
     let matches = |name| Some(request.header(name)? == "*" && has_representation);
     let is_unmatched = matches("If-Match") == Some(false);

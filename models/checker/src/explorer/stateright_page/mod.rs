@@ -1,8 +1,8 @@
 //! Stateright's own Explorer, proxied through Quorate's server.
 //!
-//! Stateright serves the page and steps the model. It is given no properties, because its search
-//! cannot decide liveness, its runs are not shortest, and it rebuilds them for each request.
-//! Quorate's search supplies the verdicts instead.
+//! Stateright serves the page and steps the model, but Quorate's search supplies the verdicts.
+//! Stateright gets no properties, for three reasons. Its search cannot decide liveness, its
+//! counterexamples are not the shortest, and it rebuilds them for each request.
 
 use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -26,7 +26,7 @@ use verdicts::Verdicts;
 
 /// The code that is appended to Stateright's script.
 const SCRIPT: &str = include_str!("../page/stateright.js");
-/// The number of ports that are tried, if other programs take them before Stateright does.
+/// The maximum number of ports to try. Another program may take a port before Stateright binds it.
 const TRIES_MAX: usize = 8;
 /// The polling interval while Stateright's server starts.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -40,9 +40,9 @@ pub struct StaterightPage {
     client: ureq::Agent,
     searches: Arc<Searches>,
     limits: Limits,
-    /// The search runs once, however often it is requested.
+    /// Ensures that the full search starts only once, however often it is requested.
     started: Arc<Once>,
-    /// Whether the search has started without a request.
+    /// Ensures that `begin` starts its automatic search only once.
     has_begun: Arc<Once>,
 }
 
@@ -93,7 +93,8 @@ impl StaterightPage {
         Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
     }
 
-    /// Starts the search once. For a mutant, the search ends when `target` is decided.
+    /// Starts the search on the first call. If `target` names a property, such as the one that a
+    /// mutant must violate, the search ends once that property is decided.
     pub(super) fn begin(&self, target: Option<&str>) {
         self.has_begun.call_once(|| {
             let claims = self.searches.exhibit.claims();

@@ -15,7 +15,8 @@ pub const WIDTH: u16 = 760;
 
 pub(super) struct Narrated(pub Arc<Exhibit>);
 
-/// A heading for each part of a state, and a line for each fact. `None` if the state has no parts.
+/// Formats `state` with a heading for each panel and a line for each value. Returns `None` if the
+/// state has fewer than two panels.
 pub fn in_words(exhibit: &Exhibit, state: &ErasedState) -> Option<String> {
     let panels = Some(exhibit.typed.panels(state)).filter(|panels| panels.len() > 1)?;
     let mut parts = panels.iter().map(|panel| {

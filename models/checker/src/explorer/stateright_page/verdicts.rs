@@ -43,7 +43,8 @@ impl Listed<'_> {
 }
 
 impl Verdicts<'_> {
-    /// The state properties come first, where Stateright would list them.
+    /// Pairs each property with its verdict. The state properties come first, so that they have the
+    /// same positions as in Stateright's own list.
     fn listed(&self) -> impl Iterator<Item = Listed<'_>> {
         let all = self.exhibit.claims().into_iter().zip(&self.search.verdicts);
         let all = all.map(|(property, verdict)| Listed(property, verdict.as_ref()));
@@ -105,7 +106,7 @@ impl Verdicts<'_> {
             .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref()?.parse().ok());
         json!({
             "is_running": search.running,
-            // The counterexample of a mutant, which the page opens.
+            // The run that the page opens automatically, which is a mutant's counterexample.
             "opens": target.map(|run| run.for_stateright().to_string()),
             "done": search.exhausted || self.is_bounded(),
             "model": model,
@@ -124,7 +125,8 @@ impl Verdicts<'_> {
         })
     }
 
-    /// Completes the response of `/.states`, which lists the steps that can follow a run.
+    /// Adds Quorate's verdicts and annotations to `steps`, which is Stateright's `/.states`
+    /// response. That response lists the possible next steps after `run`.
     pub fn add_to(&self, run: &str, steps: &mut [Value]) {
         let before: Vec<usize> = run.split('/').filter_map(|it| it.parse().ok()).collect();
         let of_states = self.listed().filter(Listed::is_of_states);
@@ -147,8 +149,9 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Marks the step after `before` if its state starts or ends the cycle of a counterexample, or
-    /// if the step misses a deadline.
+    /// Annotates the next step of `listed`'s counterexample, if that step reaches the start or the
+    /// end of the cycle, or misses a deadline. `before` is the path so far, and `steps` are the
+    /// possible next steps.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();

@@ -12,7 +12,8 @@ use crate::reports::times::milliseconds;
 struct Sending {
     envelope: Envelope,
     beat: usize,
-    /// A duplicating network keeps a message after its delivery.
+    /// Whether the message was delivered at least once. A duplicating network keeps a message in
+    /// flight after its delivery.
     was_delivered: bool,
 }
 
@@ -22,7 +23,8 @@ struct Builder<'a> {
     in_flight: Vec<Sending>,
 }
 
-/// The diagram of a run. The model has at least one actor, and `names` may name further ids.
+/// Builds the sequence diagram of `run`. The model must have at least one actor, and `names` may
+/// have more entries than there are actors.
 pub(super) fn sequence(names: &[String], run: &ReadRun) -> Sequence {
     let mut builder = Builder {
         names,
@@ -77,7 +79,8 @@ impl Builder<'_> {
         id < self.sequence.lanes.len()
     }
 
-    /// The lane that shows a message's text. This is the sender's lane if the sender is an actor.
+    /// Chooses the lane (lifeline) beside which a message's text appears. This is the sender's
+    /// lane, or the receiver's if the sender is not an actor.
     fn lane_of(&self, envelope: &Envelope) -> usize {
         let mut ends = [envelope.from, envelope.to].into_iter();
         ends.find(|id| self.has_lane(*id)).unwrap_or(0)
@@ -149,7 +152,8 @@ impl Builder<'_> {
         self.send(before.sent(action, next));
     }
 
-    /// Marks stabilisation in the diagram, and the undelivered messages that it loses.
+    /// Adds the stabilisation line to the diagram. Also labels the undelivered messages that the
+    /// network drops at stabilisation.
     fn stabilise(&mut self, number: usize, next: &State) {
         self.begin_beat(number).turning_point = Some(TurningPoint::Stabilisation);
         let is_lost = |sending: &mut Sending| !next.in_flight.contains(&sending.envelope);
@@ -181,7 +185,8 @@ impl Builder<'_> {
             }));
     }
 
-    /// Draws the arrow of the oldest copy of a message.
+    /// Adds the arrow of a delivered or lost message. If several copies are in flight, the arrow
+    /// starts where the oldest copy was sent.
     fn land(&mut self, envelope: &Envelope, end: End, stays_in_flight: bool) {
         let Some(place) = self.in_flight.iter().position(|s| s.envelope == *envelope) else {
             return;

@@ -20,14 +20,15 @@ const PROBED_MAX: usize = 10_000;
 
 type Projection<S> = dyn (Fn(&S) -> &dyn Debug) + Send + Sync;
 
-/// The actors in a model whose actions are `ActorModelAction`s.
+/// Derives the fairness assumptions of a model whose actions are `ActorModelAction`s.
 #[derive_where(Clone)]
 pub struct Actors<M: Model> {
     /// Finds the `ActorModelState` in a state.
     state: Arc<Projection<M::State>>,
-    /// Equal actions have equal hashes.
+    /// Hashes an action. Equal actions must have equal hashes.
     hash: fn(&M::Action) -> Fingerprint,
-    /// Whether the network drops messages, if that is known without a probe.
+    /// Whether the network drops messages. If this is `None`, `is_lossy` explores the model to find
+    /// out.
     pub drops: Option<bool>,
 }
 
@@ -52,7 +53,7 @@ impl<M: Checkable> Actors<M> {
         }
     }
 
-    /// The assumptions that [`crate::ModelCheck`] documents.
+    /// Returns the default fairness assumptions, which are documented at [`crate::ModelCheck`].
     pub fn fairness(&self, model: &M) -> Vec<Fairness<M>> {
         let mut deliveries = match probed(|| self.is_ordered(model)) {
             true => Fairness::weak("delivery on each link", |_, action: &M::Action| {
@@ -60,7 +61,8 @@ impl<M: Checkable> Actors<M> {
             }),
             false => self.each_action("delivery of each message", "Deliver"),
         };
-        // A drop disables a delivery, so weak fairness would let a lossy network lose every retry.
+        // A lossy network needs strong fairness. Dropping a message disables its delivery, so weak
+        // fairness would allow a run that drops every retry.
         if self
             .drops
             .unwrap_or_else(|| probed(|| self.is_lossy(model)))
@@ -77,7 +79,8 @@ impl<M: Checkable> Actors<M> {
         ]
     }
 
-    /// Weak fairness of each action of one variant. Actions are told apart by `==`.
+    /// Builds a weak fairness assumption that applies separately to each action of the enum variant
+    /// `variant`. Actions are compared with `==`.
     fn each_action(&self, name: &'static str, variant: &'static str) -> Fairness<M> {
         let (actions, hash) = (Distinct::new(Bits64), self.hash);
         Fairness::weak(name, move |_, action: &M::Action| {
@@ -91,7 +94,8 @@ impl<M: Checkable> Actors<M> {
         model.init_states().iter().any(is_ordered)
     }
 
-    /// Whether the network can drop the first message that is sent.
+    /// Detects a lossy network. Finds the first state with a message in flight, and checks whether
+    /// that state enables a `Drop` action.
     fn is_lossy(&self, model: &M) -> bool {
         let (mut states, seen) = (VecDeque::from(model.init_states()), Distinct::new(Bits64));
         for _ in 0..PROBED_MAX {
@@ -136,7 +140,8 @@ fn is_variant(action: &dyn Debug, variant: &str) -> bool {
     is_it
 }
 
-/// Ignores the order of the characters, because equal hash sets can print in different orders.
+/// Hashes the `Debug` output of `value`. The hash ignores the order of the characters, because
+/// equal hash sets can print in different orders.
 fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
     let mut sum = 0_u64;
     scan(value, |piece| {
@@ -147,7 +152,8 @@ fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
     fingerprint(&sum, Bits64)
 }
 
-/// Classifies a delivery by its sender and receiver, which `Debug` prints before the message.
+/// Returns the fairness class of a delivery, which is a hash of its sender and receiver. `Debug`
+/// prints both before the field `msg`, so hashing stops there.
 fn link(action: &dyn Debug) -> Option<u64> {
     is_variant(action, "Deliver").then(|| {
         let mut hash = 0;
@@ -159,7 +165,7 @@ fn link(action: &dyn Debug) -> Option<u64> {
     })
 }
 
-/// Classifies a random choice by its actor and its key.
+/// Returns the fairness class of a random choice, which is a hash of its actor and its key.
 fn choice(action: &dyn Debug) -> Option<u64> {
     match is_variant(action, "SelectRandom").then(|| Action::read(action))? {
         Action::Choose(actor, key, _) => Some(class(fingerprint(&(actor, key), Bits64))),
@@ -167,8 +173,8 @@ fn choice(action: &dyn Debug) -> Option<u64> {
     }
 }
 
-/// The result of a probe, or false if the model panics. The search hits the same panic, and reports
-/// it with a run.
+/// Runs `probe`, and returns false if the model panics. The panic can be ignored here, because the
+/// search will hit it again and report it with a trace.
 fn probed(probe: impl FnOnce() -> bool) -> bool {
     catch_unwind(AssertUnwindSafe(probe)).unwrap_or(false)
 }

@@ -20,7 +20,8 @@ pub use fairness::Actors;
 pub use recording::Recording;
 pub use view::{ActorView, is_fault};
 
-/// Whether `M` has the state and action types of an `ActorModel`. A wrapper may have them too.
+/// Whether `M` has the state and action types of an `ActorModel`. This can also be true of a model
+/// that wraps an `ActorModel`.
 pub fn is_actor_model<M: Model>() -> bool {
     is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
 }

@@ -83,8 +83,8 @@ pub enum Network {
 pub struct Actor {
     pub state: Text,
     pub timers: Vec<Text>,
-    /// The earliest and latest expiry time of each timer. Empty unless the timers have durations
-    /// and the system has stabilised.
+    /// The earliest and latest expiry time of each timer. This list is filled only if the timers
+    /// have durations and the system has stabilised.
     pub expiries: Vec<(Text, [Duration; 2])>,
     /// The pending random choices, each with its key and its options.
     pub choices: Vec<Text>,
@@ -97,7 +97,8 @@ pub struct Actor {
 pub struct State {
     pub actors: Vec<Actor>,
     pub network: Network,
-    /// Every copy in flight, sorted by link. An ordered link has its oldest message first.
+    /// The messages in flight, sorted by link, with one entry per copy. On an ordered link, the
+    /// oldest message comes first.
     pub in_flight: Vec<Envelope>,
     /// `None` if the history is `()`.
     pub history: Option<Text>,
@@ -111,10 +112,12 @@ pub enum Action {
     Timeout(usize, Text),
     Crash(usize),
     Recover(usize),
-    /// The actor, the key and the chosen option.
+    /// An actor makes a random choice. The fields are the actor, the choice's key and the chosen
+    /// option.
     Choose(usize, Text, Text),
-    /// The actors that stay down, whether the messages in flight are lost, and the property whose
-    /// client starts.
+    /// The system stabilises, so no further fault occurs. The fields are the actors that stay down,
+    /// whether the messages in flight are lost, and a property's name. The test client of that
+    /// property starts at this step.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,
@@ -154,7 +157,8 @@ impl Action {
 impl State {
     pub fn read(state: &dyn Debug) -> Self {
         let fields = parts(&pretty(state));
-        // The history's own lines may look like fields.
+        // Custom `Debug` output can make `parts` split the history into several pieces, so the
+        // pattern accepts any number of them.
         let [
             states,
             history @ ..,
@@ -209,10 +213,11 @@ impl State {
     }
 }
 
-/// The `{:#?}` output of a value, without the line breaks from custom `Debug` implementations.
+/// Returns the `{:#?}` output of `value`, without the line breaks that custom `Debug`
+/// implementations write.
 ///
-/// The custom line breaks are found in the `{:?}` output, which has no others. They are kept if the
-/// two outputs differ in more than their layout.
+/// Every line break in the compact `{:?}` output is a custom one, so comparing the two outputs
+/// locates them. If the outputs differ in more than layout, no line break is removed.
 fn pretty(value: &dyn Debug) -> String {
     let (pretty, compact) = (format!("{value:#?}"), format!("{value:?}"));
     let is_content = |c: char| !c.is_whitespace() && c != ',';
@@ -237,7 +242,7 @@ fn pretty(value: &dyn Debug) -> String {
     text
 }
 
-/// The fields or elements of a value, without their indentation.
+/// Splits the `{:#?}` output of a value into its fields or elements, and unindents them.
 fn parts(text: &str) -> Vec<String> {
     let lines: Vec<&str> = text.lines().collect();
     let (mut parts, mut part, mut has_parts) = (Vec::new(), String::new(), false);
@@ -278,7 +283,7 @@ fn id(text: &str) -> usize {
         .expect("Stateright prints an id as Id(number)")
 }
 
-/// The sorted members of the set or map that is the only field of a struct.
+/// Parses a struct that wraps a set or a map, and returns the members in sorted order.
 fn members(wrapper: &str) -> Vec<Text> {
     let members = parts(&parts(wrapper).concat());
     let mut members: Vec<Text> = members.iter().map(|member| Text::of(member)).collect();
@@ -288,7 +293,8 @@ fn members(wrapper: &str) -> Vec<Text> {
 
 fn envelope(text: &str) -> Envelope {
     let fields = parts(text);
-    // The message is the last field, whatever its own lines end with.
+    // Custom `Debug` output can make `parts` split the message into several pieces. The message is
+    // the last field, so rejoin everything after `src` and `dst`.
     let message = [fields[2..].join(",\n")];
     Envelope {
         from: id(field(&fields, "src")),
@@ -341,12 +347,13 @@ fn link(entry: &str) -> Vec<Envelope> {
 pub(super) struct Reader<M: Model> {
     pub state: fn(&M, &M::State) -> State,
     pub action: fn(&M::Action) -> Action,
-    /// The time of an action, measured from stabilisation. `None` if the action takes no time.
+    /// Returns the time at which an action occurs, measured from stabilisation. Returns `None` for
+    /// an untimed action.
     pub time: fn(&M, &M::State, &M::Action) -> Option<Duration>,
     pub is_overdue: fn(&M, &M::State, &str) -> bool,
 }
 
-/// A run whose states and actions have been read.
+/// A run whose states and actions have been parsed from their `Debug` output.
 pub(super) struct ReadRun {
     pub initial: State,
     pub steps: Vec<(Action, State)>,
@@ -369,7 +376,7 @@ impl ReadRun {
         }
     }
 
-    /// Each step with the state before it.
+    /// Yields the source state, the action and the target state of each step.
     pub fn transitions(&self) -> impl Iterator<Item = (&State, &Action, &State)> {
         let before = std::iter::once(&self.initial).chain(self.steps.iter().map(|(_, next)| next));
         before
@@ -378,7 +385,8 @@ impl ReadRun {
     }
 }
 
-/// The name of an actor. A message may be addressed to an id that has no actor.
+/// Returns the name of actor `id`. The fallback is needed because a message may be addressed to an
+/// id that has no actor.
 pub(super) fn actor_name(names: &[String], id: usize) -> String {
     let name = names.get(id).cloned();
     name.unwrap_or_else(|| format!("actor {id}"))

@@ -90,7 +90,8 @@ impl Recording {
         self.view().describe(self, &run)
     }
 
-    /// Builds an exhibit with one property per run. The run's last state is the property's witness.
+    /// Prepares the recorded runs for the Explorer. Each run gets one property, whose
+    /// counterexample or example is exactly that run.
     pub fn exhibit(self) -> Exhibit {
         let properties = self.runs.iter().enumerate().map(|(index, it)| {
             let last = (index, it.moments.len() - 1);

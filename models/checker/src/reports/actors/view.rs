@@ -23,18 +23,20 @@ pub struct ActorView<M: Model> {
     reader: Reader<M>,
 }
 
-/// The part of a view that is the same for all types of model.
+/// Describes parsed states and actions in words. It does not depend on the model's type.
 struct Narrator {
-    /// The actors' names by id, followed by any names for ids that have no actor.
+    /// The actors' names, indexed by id. Extra entries name message endpoints that are not actors.
     names: Vec<String>,
 }
 
 impl<M: Checkable> ActorView<M> {
-    /// `given` names the first actors. The others have the names that the model gives them.
+    /// Creates a view. `given` overrides the names of the first actors. The remaining actors keep
+    /// their names from the model.
     pub fn new(model: &M, given: &[String]) -> Self {
         let own = model.init_states().into_iter().next().map(|initial| {
             let count = State::read(&initial).actors.len();
-            // Only Stateright's sequence diagram shows `Actor::name`.
+            // The `Model` trait exposes `Actor::name` only in its sequence diagram. So draw an
+            // empty run, and read the names from the SVG.
             let svg = Path::from_actions(model, initial, []).and_then(|path| model.as_svg(path));
             own_names(&svg.unwrap_or_default(), count)
         });
@@ -64,7 +66,7 @@ impl<M: Checkable> ActorView<M> {
         self.narrator.report(&ReadRun::of(model, run, &self.reader))
     }
 
-    /// The actors' names by id, followed by any names for ids that have no actor.
+    /// The actors' names, indexed by id. Extra entries name message endpoints that are not actors.
     pub fn names(&self) -> &[String] {
         &self.narrator.names
     }
@@ -113,12 +115,13 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 }
 
-/// Whether `step` is a crash or a message loss. Its text must not include a time.
+/// Whether `step` is a crash or a message loss. This function matches on the action's text, which
+/// must not have a time prefix such as "at 5 ms".
 pub fn is_fault(step: &StepReport) -> bool {
     step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
 }
 
-/// The times at which a timer may expire.
+/// Formats the interval in which a timer may expire.
 fn expiry([earliest, latest]: [Duration; 2]) -> String {
     match earliest == latest {
         true => format!("at {}", milliseconds(latest)),
@@ -189,7 +192,7 @@ impl Narrator {
         }
     }
 
-    /// The changes that a step makes to its actor, and the messages that it sends.
+    /// Describes how a step changes its actor and the history, and which messages it sends.
     fn effects(&self, before: &State, action: &Action, next: &State) -> Vec<String> {
         let Some(id) = action.actor() else {
             return Vec::new();
@@ -271,7 +274,7 @@ impl Narrator {
         scene
     }
 
-    /// A state as a table, with a line for each actor, link and history.
+    /// Formats `state` as a table. Each actor, each non-empty link and the history get one line.
     fn lines(&self, state: &State) -> Vec<String> {
         let mut rows: Vec<(String, String)> = Vec::new();
         for panel in self.panels(state) {
@@ -293,8 +296,8 @@ impl Narrator {
     }
 }
 
-/// The names of `count` actors, from the labels `{id} {name}` of Stateright's diagram. A name that
-/// several actors share gets the id appended.
+/// Reads the names of `count` actors from Stateright's diagram, whose labels have the form
+/// `{id} {name}`. If several actors share a name, their ids are appended to it.
 fn own_names(svg: &str, count: usize) -> Vec<String> {
     let labels = svg.split("class='svg-actor-label'>").skip(1);
     let names = labels.map(|label| label.split_once("</text>")?.0.split_once(' ').map(|l| l.1));

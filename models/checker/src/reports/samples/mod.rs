@@ -29,7 +29,7 @@ pub struct SampleReport {
     pub panic: Option<String>,
     /// One distribution per liveness property and starting condition.
     pub distributions: Vec<Distribution>,
-    /// The invariants and the witnesses.
+    /// The results for the invariants and the reachability properties.
     pub observations: Vec<Observation>,
     /// The liveness properties that were not measured.
     pub unmeasured: Vec<&'static str>,
@@ -53,8 +53,9 @@ pub struct Observation {
     pub counterexample: Option<RunReport>,
 }
 
-/// The distribution of the time to reach a goal. Stuck runs sort last, and a statistic that depends
-/// on a stuck run is `None`.
+/// The distribution of the time to reach a goal. A run is *stuck* if it does not reach the goal
+/// within the time horizon. Stuck runs count as the slowest, and any statistic that depends on a
+/// stuck run is `None`.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Distribution {
@@ -64,7 +65,7 @@ pub struct Distribution {
     pub from: Beginning,
     /// The number of actors that are down.
     pub down: usize,
-    /// The number of runs in which the goal was ever false. Other runs are ignored.
+    /// The number of measured runs. A run is ignored if its goal was true throughout.
     pub runs: usize,
     /// The number of runs that did not reach the goal within the horizon.
     pub stuck: usize,
@@ -89,7 +90,8 @@ pub struct Distribution {
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,
-    /// The slowest run, truncated if long. Only the property's slowest distribution has it.
+    /// The slowest run, truncated if it is long. If a property has several distributions, this
+    /// field is set only in the slowest one.
     #[serde(skip)]
     pub slowest: Option<RunReport>,
     /// The times in ascending order. A stuck run has [`Duration::MAX`].
@@ -159,8 +161,8 @@ impl Distribution {
 }
 
 impl SampleReport {
-    /// The overall result. A violated invariant, a panic or a missed quantile is unexpected, but an
-    /// unreached witness is not.
+    /// The overall result. A violated invariant, a panic or a missed quantile fails the check.
+    /// Failing to sample an example of a reachability property does not.
     pub fn outcome(&self) -> Outcome {
         let is_empty = self.distributions.is_empty() && self.observations.is_empty();
         let own = match self.panic.is_some()

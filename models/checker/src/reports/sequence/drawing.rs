@@ -1,7 +1,9 @@
 //! Lays out a [`Sequence`] and draws it as SVG.
 //!
-//! Lanes share the width. Each beat has its own rows, so texts never overlap. Text goes on the side
-//! of its lane that has more space, and wraps if necessary. Arrows pass behind the text.
+//! A *lane* is the vertical lifeline of a process. A *beat* is a horizontal band with the events of
+//! one process at one moment. The lanes share the diagram's width. Each beat has its own rows, so
+//! texts never overlap. Text goes on the side of its lane that has more space, and wraps if
+//! necessary. Arrows pass behind the text.
 
 use crate::reports::shown::Colours;
 use crate::reports::svg::Svg;
@@ -13,7 +15,7 @@ type Point = (i32, i32);
 
 /// The line height. Lengths are in pixels.
 const LINE: i32 = 15;
-/// The padding above a beat's first line and below its last.
+/// The padding above and below the text of a beat (one horizontal band of the diagram).
 const MARGIN: i32 = 10;
 /// The vertical gap between beats, in which arrows descend.
 const GAP: i32 = 14;
@@ -68,7 +70,7 @@ fn wrapped(text: &str, characters_max: usize) -> Vec<String> {
         .collect()
 }
 
-/// The vertical extent of a beat.
+/// The vertical extent of one row of the diagram, which shows one `Beat`.
 #[derive(Clone, Copy)]
 struct Band {
     /// The y coordinate at which arrows arrive.
@@ -87,16 +89,16 @@ struct Placed<'a> {
     at: Point,
 }
 
-/// The positions of lanes and beats.
+/// The positions of the diagram's lifelines (`lanes`), rows (`bands`) and text.
 struct Layout<'a> {
     lanes: Vec<i32>,
     bands: Vec<Band>,
-    /// The lines of each beat.
+    /// The lines of text in each row of the diagram.
     placed: Vec<Vec<Placed<'a>>>,
     width: i32,
-    /// The beginning of the lanes, below their names.
+    /// The y coordinate at which the lifelines begin, below their names.
     top: i32,
-    /// The end of the lanes.
+    /// The y coordinate at which the lifelines end.
     bottom: i32,
 }
 
@@ -108,7 +110,8 @@ impl<'a> Layout<'a> {
         // A name is centred on its lane, so the outer lanes need room for half a name.
         let (left, right) = ((APPLICATION + FIRST).max(widest / 2), widest / 2);
         let width = i32::from(width).max(WIDTH_MIN.max(left + count * SIDE + right));
-        // The last lane is `count - 3/4` spacings from `left`.
+        // Limit the lane spacing `apart` so that the last lane stays inside the right margin. That
+        // lane is at `left + (count - 3/4) * apart`.
         let apart_max = 4 * (width - left - right) / (4 * count - 3).max(1);
         let apart = apart_max.min((width - SIDE - left) / count.max(1));
         let lanes = (0..count).map(|lane| left + apart / 4 + lane * apart);
@@ -152,7 +155,7 @@ impl<'a> Layout<'a> {
         layout
     }
 
-    /// The lines of a turning point's label.
+    /// Wraps the label of a global event, such as a partition, to the diagram's width.
     fn label(&self, turning_point: &TurningPoint) -> Vec<String> {
         let room = (self.width - SIDE - APPLICATION - INDENT) * 10 / CHARACTER;
         wrapped(&turning_point.text(), room.unsigned_abs() as usize)
@@ -179,7 +182,8 @@ impl<'a> Layout<'a> {
         (x, characters.max(CHARACTERS_MIN))
     }
 
-    /// An x coordinate in the gap next to lane `to`, on the side that faces lane `from`.
+    /// Returns the x coordinate at which the arrow of a lost message ends. The arrow stops halfway
+    /// across the last gap before lane `to`.
     fn beside(&self, from: usize, to: usize) -> i32 {
         let neighbour = match from.cmp(&to) {
             std::cmp::Ordering::Less => self.lanes[to - 1],
@@ -246,7 +250,8 @@ impl Sequence {
         let levels = usize::try_from((top - 26) / LINE).expect("at least one");
         for (number, (lane, &x)) in self.lanes.iter().zip(&layout.lanes).enumerate() {
             let level = i32::try_from(number % levels).expect("few levels");
-            // The leftmost lane's name leaves room for the name of the application's lane.
+            // Process names start one line down, because the top line holds the label
+            // "application".
             svg.words("quorate-name", (x, 12 + (level + 1) * LINE), lane);
             let mut y = top;
             for outage in self.outages.iter().filter(|o| o.lane == number) {
@@ -261,7 +266,7 @@ impl Sequence {
     }
 }
 
-/// Draws a beat's background, which identifies its step.
+/// Draws the background of one row of the diagram, and tags it with the step number.
 fn draw_ground(svg: &mut Svg, layout: &Layout<'_>, beat: &Beat, band: Band) {
     svg.leaf(
         "rect",
@@ -327,7 +332,7 @@ fn draw_mark(svg: &mut Svg, at: Point, band: Band, mark: Mark) {
     }
 }
 
-/// Draws a turning point as a line across all lanes.
+/// Draws a global event, such as a partition, as a labelled line across the diagram.
 fn draw_turning_point(
     svg: &mut Svg,
     layout: &Layout<'_>,
@@ -438,13 +443,13 @@ fn draw_line(svg: &mut Svg, lane: i32, is_left: bool, placed: &Placed<'_>) {
     }
 }
 
-/// A dashed arrow: a message that has not arrived.
+/// Draws a dashed arrow, the icon for a message that has not arrived.
 fn in_flight(svg: &mut Svg, (x, y): Point) {
     svg.line("quorate-in-flight", (x - 7, y), (x + 2, y));
     svg.head("quorate-in-flight-head", (x - 7, y), (x + 7, y));
 }
 
-/// Two bars: an effect that waits.
+/// Draws a pause symbol, the icon for an effect that waits for a disk write.
 fn held_back(svg: &mut Svg, (x, y): Point) {
     svg.path(
         "quorate-held-back",
@@ -452,7 +457,8 @@ fn held_back(svg: &mut Svg, (x, y): Point) {
     );
 }
 
-/// The CSS classes of an output. Commit and abort decisions get their conventional colours.
+/// Returns the CSS classes for the icon and the text of an output to the application. Commits are
+/// green, and aborts are red.
 fn told(text: &str) -> (&'static str, &'static str) {
     if text.contains("Commit") {
         ("quorate-commit", "quorate-commit-text")

@@ -9,10 +9,12 @@ mod style;
 
 pub(crate) use style::style;
 
-/// The contents of a diagram. Lanes and beats are numbered from 0.
+/// The contents of a diagram. A *lane* is a process's lifeline, and a *beat* is a row of events.
+/// Both are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {
-    /// Whether the application has a lane. If so, the legend also explains buffered disks.
+    /// Whether the application has its own lifeline. If so, the legend has extra entries, such as
+    /// those for buffered disk writes.
     pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,
@@ -21,19 +23,19 @@ pub struct Sequence {
     pub outages: Vec<Outage>,
 }
 
-/// The events of one process at one moment.
+/// One row of the diagram, which shows the events of one process at one moment.
 #[derive(Debug, Default)]
 pub struct Beat {
-    /// The number of the step that this beat belongs to. The start is 0.
+    /// The number of the step that this row belongs to. The initial state is step 0.
     pub step: usize,
-    /// Whether this is the first beat of its step.
+    /// Whether this is the first row of its step.
     pub is_first: bool,
-    /// The process's lane; `None` if no process acts.
+    /// The index of the acting process's lifeline, or `None` if no process acts.
     pub lane: Option<usize>,
     /// The event that caused the process to act.
     pub mark: Option<Mark>,
     pub lines: Vec<Line>,
-    /// The turning point that this beat marks, if any.
+    /// The global event that this row shows, if any, such as a partition.
     pub turning_point: Option<TurningPoint>,
 }
 
@@ -44,7 +46,7 @@ pub enum TurningPoint {
     Partition(String),
     /// The partition heals.
     Healing,
-    /// Nothing fails any more.
+    /// The system stabilises, so no further fault occurs.
     Stabilisation,
     /// The steps from here on are repeated forever.
     Cycle,
@@ -79,7 +81,7 @@ pub enum LineKind {
     Durable,
     /// A record is being written.
     Written,
-    /// A record, or a message, is gone.
+    /// A record or a message was lost.
     Lost,
     /// The process outputs something to the application.
     Told,
@@ -87,7 +89,7 @@ pub enum LineKind {
     InFlight,
     /// A message was never received, and can no longer have an effect.
     Spent,
-    /// An effect waits for a disk.
+    /// An effect is delayed until a record is on disk.
     HeldBack,
 }
 
@@ -96,7 +98,7 @@ pub enum LineKind {
 pub struct Flight {
     pub from: usize,
     pub to: usize,
-    /// The beat in which the message was sent.
+    /// The index of the diagram row (`Beat`) in which the message was sent.
     pub sent: usize,
     pub end: End,
     pub text: String,
@@ -105,9 +107,10 @@ pub struct Flight {
 /// The fate of a message.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum End {
-    /// The message was received in this beat.
+    /// The message was received. The field is the index of the diagram row.
     Delivered(usize),
-    /// The network or the sender's crash lost the message in this beat.
+    /// The network dropped the message, or the sender's crash lost it. The field is the index of
+    /// the diagram row.
     Lost(usize),
     /// The message was lost as it was sent.
     LostAtOnce,
@@ -115,12 +118,12 @@ pub enum End {
     Spent,
 }
 
-/// A time for which a process was down.
+/// An interval during which a process was down.
 #[derive(Debug)]
 pub struct Outage {
     pub lane: usize,
     pub from: usize,
-    /// The beat in which the process recovered, or `None` if it stayed down.
+    /// The diagram row in which the process recovered, or `None` if it stayed down.
     pub to: Option<usize>,
 }
 

@@ -20,8 +20,9 @@ const COLOURS: [(&str, &str, &str); 14] = [
     ("$told", "#fff9d1", "#5c4a00"),
 ];
 
-/// The prefix `quorate-` avoids clashes with the page's classes. The first rule makes a wide
-/// diagram scroll on Stateright's page, instead of moving below the other content.
+/// The CSS of a diagram. The prefix `quorate-` avoids clashes with the page's classes. The first
+/// rule is for Stateright's page: it makes a wide diagram scroll instead of moving below the other
+/// content.
 const STYLE: &str = "
 .main-flex-right { min-width: 0; }
 .quorate-diagram { font: 11px 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace; background: $paper; }

@@ -47,18 +47,19 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
-    /// Whether an action would not occur in a healthy system: a false timeout, say, or a request to
-    /// abort. The Explorer's Play button avoids such actions unless it injects faults.
+    /// Whether `action` would disrupt a healthy system, as a false timeout or a request to abort
+    /// does. The Explorer's Play button avoids such actions unless fault injection is on.
     fn is_disruptive(&self, _model: &M, _state: &M::State, _action: &M::Action) -> bool {
         false
     }
 
-    /// If the state has reached a limit of free play, returns a sentence that names the limit.
+    /// Returns a sentence that names the limit that the state has reached, if any. This is for
+    /// *free play*, the Explorer mode that lifts most of a model's bounds.
     fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
         None
     }
 
-    /// Whether the run to a state has missed the deadline of the property with this name.
+    /// Whether the deadline of the named property has been missed in the given state.
     #[doc(hidden)]
     fn is_overdue(&self, _model: &M, _state: &M::State, _property: &str) -> bool {
         false
@@ -285,7 +286,7 @@ impl From<Log> for Value {
     }
 }
 
-/// A replicated log. Logs of several processes are shown with equal indices in one column.
+/// A replicated log. The Explorer aligns the logs of all processes by index.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 pub struct Log {
     /// The index of the last entry that a snapshot covers; 0 without a snapshot.
@@ -307,7 +308,7 @@ pub struct LogEntry {
     pub durable: bool,
 }
 
-/// A name for an index of a log.
+/// A label on a log index, such as the commit index.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Mark {
     /// The index.

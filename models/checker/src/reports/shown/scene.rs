@@ -15,7 +15,7 @@ pub struct Scene {
     pub messages: Vec<InFlight>,
     /// The links that a partition blocks.
     pub blocked: Vec<Link>,
-    /// Each running timer: its process, and the words of the action that fires it.
+    /// The running timers. Each entry has the process's index and the text of the timeout action.
     pub timers: Vec<(usize, String)>,
 }
 
@@ -39,7 +39,8 @@ impl InFlight {
     }
 }
 
-/// The effect of an action on the picture. It decides where the user clicks to take the action.
+/// The effect of an action on the Explorer's picture of the cluster. The effect determines where
+/// the user clicks to take the action.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 #[non_exhaustive]
