@@ -21,9 +21,10 @@ use crate::search::actors::{
 };
 use crate::search::as_stateright::AsStateright;
 
-/// Properties that cannot read the network. On a duplicating network, they are checked by
-/// *subsumption*: the search skips a state if another differs from it only by having more messages.
-/// The search is often a thousand times smaller, but its counterexamples need not be shortest.
+/// These methods add properties that cannot read the network. On a duplicating network, such
+/// properties are checked by *subsumption*: the search skips a state if another differs from it
+/// only by having more messages. The search is often a thousand times smaller, but its
+/// counterexamples need not be shortest.
 ///
 /// Subsumption requires that no property and no boundary reads the network. Otherwise the full
 /// search runs, and a note says why.
@@ -149,10 +150,12 @@ where
         self.typed(name, condition)
     }
 
-    /// Declares that the model's own `always` and `sometimes` properties and its boundary read no
-    /// messages. The search compares the results of those predicates on an empty and a full
-    /// network, which detects most wrong declarations, but not all. The report therefore names the
-    /// declaration.
+    /// Declares that the model's boundary and its own `always` and `sometimes` properties never
+    /// read the network.
+    ///
+    /// The search tests the declaration by evaluating those predicates with and without the
+    /// messages in flight. The test can miss a wrong declaration, so the report lists the
+    /// declaration too.
     pub fn ignore_network(mut self) -> Self {
         self.check.scopes.is_declared = true;
         self.check.reduce = Some(explore_actor_tuples);
@@ -186,8 +189,8 @@ where
     /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
     /// [`interchangeable`](ModelCheck::interchangeable) takes the place of a representative.
     ///
-    /// This check does not use the search that [`actors`](crate::actors) adds, so it compiles
-    /// faster if it begins with [`ModelCheck::new`].
+    /// For a faster build, begin with [`ModelCheck::new`] instead of [`actors`](crate::actors),
+    /// whose specialised search is not used here.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -308,7 +311,7 @@ where
     }
 
     /// Lets the timers expire within the ranges that `set_timer` gives them, instead of in rounds.
-    /// Each liveness property that holds then has its exact worst-case time.
+    /// If a liveness property holds, the report also gives its exact worst-case time.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.
@@ -378,10 +381,11 @@ where
         self
     }
 
-    /// Names the messages that an actor in some state ignores from then on, so that subsumption can
-    /// forget them. The search verifies this, and runs again without the hint if the hint is wrong.
-    /// To ignore a message, a handler must neither call `to_mut` nor send anything. Each call adds
-    /// messages.
+    /// Declares which messages are *spent*: an actor in the given state ignores the message, and
+    /// will always ignore it. The search can then discard the message. Each call adds a predicate.
+    ///
+    /// A handler ignores a message if it neither calls `to_mut` nor sends anything. The search
+    /// verifies the hint, and runs again without it if it is wrong.
     pub fn spent(
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
@@ -483,8 +487,8 @@ where
         self
     }
 
-    /// [`liveness`](Self::liveness) for closures without annotations, as in `.with_liveness(|it|
-    /// it.eventually_always("done", |running| running[0].1.done).within(limit))`.
+    /// Like [`liveness`](Self::liveness), but the closures need no type annotations:
+    /// `.with_liveness(|it| it.eventually_always("done", |up| up[0].1.done).within(limit))`.
     #[track_caller]
     pub fn with_liveness(self, make: impl FnOnce(LivenessOf<A>) -> Liveness<A>) -> Self {
         self.liveness(make(LivenessOf(PhantomData)))

@@ -16,10 +16,11 @@ use crate::search::subsumption::map_chunks;
 
 /// The number of runs between two collections of results.
 const BATCH: usize = 128;
-/// A slow run shows at most this many states.
+/// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the selected targets' indexes. Keeps only the sets in `downs` of the requested size.
+/// Returns the indexes of the liveness properties to measure. Also filters each one's `downs`,
+/// keeping only the sets with the requested number of crashed actors.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -105,7 +106,8 @@ struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    /// Samples one target from each beginning. The error says why the sampling has stopped.
+    /// Samples one liveness property, once for each `Beginning`. If `target` is `None`, only safety
+    /// is checked. An error says why the sampling stopped early.
     fn measure(&mut self, target: Option<usize>) -> Result<(), String> {
         let (settings, down) = (
             self.settings,
@@ -156,7 +158,8 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // Omit a beginning whose runs never wait, unless it was requested or no run waits at all.
+        // Drop the empty distributions, in which no run had to wait for the goal. Keep them if the
+        // user chose the beginnings, or if all of a property's distributions are empty.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
@@ -179,7 +182,8 @@ impl<'a> Collector<'a> {
         Ok(())
     }
 
-    /// Keeps the shortest run for each property. Each item has a length, a seed and a property.
+    /// Records the shortest example or counterexample of each property. Each item of `found` is
+    /// `(run length, seed, property index)`.
     fn observe(&mut self, trial: &Trial<'_>, found: Vec<(usize, u64, usize)>) {
         for (states, seed, index) in found.into_iter().sorted().unique_by(|it| it.2) {
             let it = &mut self.report.observations[index];
@@ -210,8 +214,10 @@ impl<'a> Collector<'a> {
             .add(title, is_violation, &course.moments)
     }
 
-    /// Returns the seed and the wait of each run whose goal was due. If a goal becomes false again
-    /// late in a run, all runs are repeated up to the horizon.
+    /// Runs every seed, and returns `(seed, wait)` for each run that had to wait for its goal.
+    ///
+    /// Most runs end early, once the goal has held for a while. If a longer run sees the goal
+    /// become false again, ending early is unreliable, so all seeds are rerun to the horizon.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

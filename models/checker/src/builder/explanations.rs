@@ -50,7 +50,8 @@ impl<M: Checkable> Check<M> {
         let repeated = cycles.flatten().collect_vec();
         let remedy = match (&self.actors, self.default_strength) {
             _ if self.phases.is_some() => return Vec::new(),
-            // Every action but a fault is already fair, so no assumption ends the stuttering.
+            // The counterexample stutters forever. All actions except faults are already fair, so
+            // more fairness would not help and there is no advice to give.
             (Some(_), Some(_)) if repeated.is_empty() => return note,
             (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
             (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
@@ -69,7 +70,7 @@ impl<M: Checkable> Check<M> {
         note
     }
 
-    /// `why_undecided` applies to every property without a verdict.
+    /// Adds explanations to the verdicts. Each undecided property gets the lines `why_undecided`.
     pub(super) fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
         let fairness = self.fairness_note(report);
         report.unchecked.retain(|name| *name != SYMMETRIC);
@@ -78,7 +79,8 @@ impl<M: Checkable> Check<M> {
             if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
                 property.kind = kind;
             }
-            // As in Stateright, `eventually` passes if its goal holds in every initial state.
+            // An `eventually` whose goal already holds in every initial state counts as a pass, as
+            // in Stateright. It is vacuous only if the model has no states.
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
             if property.name == SYMMETRIC {
                 (property.kind, property.vacuous) = ("reduction", false);
@@ -109,8 +111,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// States which runs were searched, for each safety property that holds and each missing
-    /// witness.
+    /// Notes which runs a verdict covers, such as "before stabilisation". The note is added when a
+    /// safety property holds or a reachability property has no example.
     pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
         let Some(phases) = &self.phases else { return };
         let stabilises = report.has_liveness() || !throughout.is_empty();
@@ -254,7 +256,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The model has replayed a run for every verdict, so none depends on the reduction.
+        // The search stopped because every property has an example or a counterexample. Those runs
+        // were replayed in the model, so the verdict on the reduction itself can pass.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

@@ -223,7 +223,7 @@ impl<M: Checkable> ModelCheck<M> {
         let condition = Condition::always(move |model, state| {
             is_final(model, state) || progresses(model, state)
         });
-        // This property reads the network, even if `ignore_network` is declared.
+        // A deadlock depends on the messages in flight, so `ignore_network` must not apply to it.
         let mut check = self.property(Property::holds("no deadlock", condition));
         check.check.scopes.reads_network.push("no deadlock");
         check
@@ -376,7 +376,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 }
 
-/// This makes a check an [`AnyModel`](crate::check::AnyModel), which a family can return.
+/// Lets a model family return a `ModelCheck` as an [`AnyModel`](crate::check::AnyModel).
 impl<M: Checkable> Runner for ModelCheck<M> {
     fn run(&self, request: &Request<'_>) -> Report {
         self.check.run(request)

@@ -73,7 +73,8 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// Returns the check without stabilisation, if the search by rounds is selected.
+    /// If the search by rounds is selected, returns a copy of the check for that search. The copy
+    /// has no liveness properties, and its model never stabilises.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self
             .phases

@@ -37,14 +37,14 @@ const NEEDS_MEMORY: &str = "This search keeps whole states, to compare them with
 pub const NEEDS_HINTS: &str = "the model declares no rounds: call `ModelCheck::rounds` first";
 const NEEDS_DEPTH: &str = "No run within the depth bound decides it: raise or remove the bound.";
 
-/// A [`ModelCheck`](super::ModelCheck) as the command line uses it.
+/// The model, properties and options that a [`ModelCheck`](super::ModelCheck) has collected.
 #[derive_where(Clone)]
 pub struct Check<M: Model> {
     pub model: Arc<M>,
     pub properties: Vec<Property<M>>,
     /// The fairness assumptions that the user added.
     pub fairness: Vec<Fairness<M>>,
-    /// The least strength of the default assumptions; `None` if there are none.
+    /// The minimum strength of the default fairness assumptions, or `None` if they are disabled.
     pub default_strength: Option<Strength>,
     pub actors: Option<Actors<M>>,
     pub actor_names: Vec<String>,
@@ -72,7 +72,8 @@ pub struct Phases<M: Model> {
     pub throughout: fn(&M) -> &[&'static str],
     /// The properties that are skipped after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
-    /// Whether the `ActorModel` had a representative, which cannot permute clocks and obligations.
+    /// Whether the user gave a symmetry representative for the `ActorModel`. That function is
+    /// ignored, because it cannot permute the extra state of partial synchrony, such as clocks.
     pub had_representative: bool,
     pub restrictions: fn(&M) -> Restrictions,
     pub has_symmetry: fn(&M) -> bool,
@@ -86,11 +87,12 @@ pub struct Phases<M: Model> {
     pub has_durations: fn(&M) -> bool,
     /// Whether the actors give their timers durations, even if the check ignores the durations.
     pub sets_durations: fn(&M) -> bool,
-    /// The kinds that properties had before they were restricted to the runs that stabilise.
+    /// The name and original kind of each property, for reports. Adapting a property to partial
+    /// synchrony can change its kind.
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
-/// What a search adds to its [`Exploration`].
+/// The results of a search that do not fit into its [`Exploration`].
 #[derive(Default)]
 struct Ending {
     /// Why the search stopped, if it stopped on request.
@@ -229,7 +231,8 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // With `timed_from_start`, a skipped property was checked only in the initial state.
+        // With `timed_from_start`, the system is stable from the initial state on. A property that
+        // is skipped after stabilisation has seen only that state, so mark it undecided.
         let skipped = self
             .phases
             .iter()
@@ -276,7 +279,8 @@ impl<M: Checkable> Check<M> {
         }
         let mut defaults = match (self.default_strength, &self.actors) {
             (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // An action has only one class, so this assumption cannot overlap with others.
+            // This default covers every action, and an action can be in only one fairness class.
+            // The default therefore applies only if the user has added no assumption.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -305,7 +309,8 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// Returns the model without the runs that are redundant for these properties.
+    /// Returns a copy of the model that omits the runs which `properties` do not need. Returns
+    /// `None` unless the model is partially synchronous.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -373,7 +378,8 @@ impl<M: Checkable> Runner for Check<M> {
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut worst_runs = Vec::new();
-        // Pass the unnarrowed model, because a run's address consists of indexes into its actions.
+        // Pass the original model here, not the narrowed one. The report identifies a run by the
+        // indexes of its actions, and narrowing would change those indexes.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {
@@ -471,7 +477,8 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // The page lists only the model's own properties.
+            // The Explorer cannot list the implicit `deliveries_end` property. If that property is
+            // violated or undecided, report it as the reason why the search is incomplete.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

@@ -55,8 +55,9 @@ fn role(name: &str) -> &str {
         .map_or(name, |it| it.0)
 }
 
-/// Describes the maximal sets, such as "a proposer and 2 acceptors". A set is described by roles if
-/// any actors with those roles may be down, and otherwise by the actors' names.
+/// Describes the maximal sets of actors that may stay down. A set is described by roles ("a
+/// proposer and 2 acceptors") if every such combination is in `sets`. Otherwise its actors are
+/// named.
 fn down(sets: &[Vec<usize>], names: &[String]) -> Option<String> {
     let described = |set: &Vec<usize>| {
         let by_role = set

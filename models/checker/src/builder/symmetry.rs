@@ -5,7 +5,7 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// One comparison follows at most this many successors whose representatives differ.
+/// `agrees` stops comparing, and accepts the state, after this many unmatched successors.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {
@@ -13,7 +13,8 @@ struct Symmetry<M: Checkable> {
     representative: Representative<M::State>,
 }
 
-/// The property that checks a symmetry. It is a step property, so it also sees skipped states.
+/// Returns a property that checks the declared symmetry. It is a step property, because a state
+/// property would never see the states that the symmetry reduction skips.
 pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
@@ -32,8 +33,8 @@ pub fn is_symmetric<M: Checkable>(
 }
 
 impl<M: Checkable> Symmetry<M> {
-    /// Returns, sorted, each state's action count and the properties for which it is a witness. A
-    /// valid symmetry preserves both.
+    /// Returns a sorted list with two facts for each state: its number of actions, and the
+    /// properties for which it is an example or a counterexample. A valid symmetry preserves both.
     fn facts(&self, model: &M, states: &[M::State]) -> Vec<(usize, Vec<usize>)> {
         let facts = |state| {
             let mut actions = Vec::new();
@@ -45,10 +46,11 @@ impl<M: Checkable> Symmetry<M> {
         states.iter().map(facts).sorted().collect()
     }
 
-    /// Compares a state and its representative, and then their successors.
+    /// Checks that a state and its representative behave alike.
     ///
-    /// Symmetric successors may have different representatives, as Stateright's do after a tie in
-    /// sorting. Such successors therefore count as different only once their facts differ.
+    /// Successors with equal representatives are paired off. The rest may still be symmetric,
+    /// because a representative need not be canonical (Stateright's is not when its sort has ties).
+    /// They are compared by their `facts`, and then by their own successors.
     fn agrees(&self, model: &M, state: &M::State) -> bool {
         let other = (self.representative)(state);
         if other == *state {

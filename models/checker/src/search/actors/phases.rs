@@ -1,8 +1,9 @@
-//! Alternates between the two phases, so that a shallow violation of liveness is found early.
+//! Alternates between the searches before and after stabilisation (the two *phases*), so that a
+//! shallow liveness violation is found early.
 //!
-//! The points at which the phases alternate depend only on counts. The number of threads therefore
-//! matters in only two cases. Different values with equal hashes can change which run is shown. A
-//! search that stops at a violation may or may not have met a second fault of the model.
+//! The phases switch at fixed state counts, so the results do not depend on the number of threads.
+//! There are two exceptions. A hash collision can change which run is reported. A search that stops
+//! at one violation may or may not have found a second bug.
 
 use itertools::Itertools;
 
@@ -20,8 +21,8 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The second phase catches up whenever the number of expanded states has doubled. Beyond this
-/// number the factor is [`LATER_FACTOR`], because a large batch benefits from sorting.
+/// The search after stabilisation runs each time the number of expanded states doubles. Beyond this
+/// many states, it waits for a factor of [`LATER_FACTOR`], because sorting speeds up large batches.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The most states or tuples to process before checking again whether the search is over.
@@ -47,12 +48,12 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// The number of tuples from which the second phase has started.
+    /// How many entries of `prefix.firsts` have been passed to the search after stabilisation.
     visited: usize,
     witnessed: Mask,
-    /// The properties that cannot get a witness any more.
+    /// The properties whose search is complete.
     complete: Mask,
-    /// The reason, if any, why starting from the tuples does not cover every run that stabilises.
+    /// The reason, if any, why assuming an empty network at stabilisation could miss some runs.
     refusal: Option<String>,
 }
 
@@ -157,7 +158,8 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Starts the second phase from the new tuples.
+    /// Runs the search after stabilisation from each tuple (state without messages) that has been
+    /// found since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,
@@ -171,7 +173,8 @@ impl Phases<'_, '_> {
             return Ok(None);
         }
         if batch.len() > CHUNK {
-            // Tuples with equal storage soon reach the same states, so sorting improves cache hits.
+            // Sort the batch by the actors' storage to get more cache hits. Runs that begin with
+            // equal storage soon reach the same states.
             let (model, mut hashes) = (&steps.cache.model, Vec::new());
             batch.sort_by_cached_key(|id| {
                 let tuple = search.tuples.get(*id as TupleId);

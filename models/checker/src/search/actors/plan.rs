@@ -28,8 +28,8 @@ pub struct Down {
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// No goal is ever due. The search looks only for deliveries that never end, and for
-    /// violations of safety if the configurations check it.
+    /// There is no goal to reach. The search only checks that deliveries terminate and, if
+    /// requested, that the safety properties hold.
     DeliveriesEnd,
 }
 
@@ -46,8 +46,8 @@ pub struct Goal {
     pub deadline: Option<i64>,
     /// The client's retry interval, and the envelopes that it sends.
     pub client: Option<(Span, Vec<Id>)>,
-    /// Whether links keep their order before (index 0) and after (index 1) the first stable
-    /// timeout.
+    /// Whether links are FIFO. Index 0 applies from stabilisation to the first timeout, and index 1
+    /// applies from then on.
     pub is_ordered: [bool; 2],
     /// Whether every actor's timers have their full duration left at stabilisation.
     pub has_fresh_timers: bool,
@@ -69,24 +69,26 @@ impl Goal {
 pub struct Plan {
     pub properties: Properties,
     pub methods: Vec<Method>,
-    /// The properties whose witness ends the search.
+    /// The search stops as soon as one of these properties has an example or a counterexample.
     pub ending: Mask,
-    /// The safety properties, excluding witnesses.
+    /// The invariants and step properties. Reachability properties are not included.
     pub safety: Mask,
     pub expected: Mask,
     /// The safety properties that also cover the runs after stabilisation.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// Whether the search with durations forgets spent messages.
+    /// Whether the timed search after stabilisation discards the messages that are declared
+    /// `spent`.
     pub forgets_in_exchanges: bool,
-    /// Whether the user has declared that untyped properties and the boundary ignore the network.
+    /// Whether the user has called `ignore_network`.
     pub is_declared: bool,
-    /// A bit for each of the model's liveness properties that is a *leads to*.
+    /// The leads-to properties. The bits of this mask index the model's liveness properties.
     pub leads_to: Mask,
     /// The sets of actors that stay down for the selected liveness properties. The first is empty.
     pub downs: Vec<Down>,
-    /// The sets of actors that stay down in the search for safety, which covers the runs of all
-    /// liveness properties. Properties without a client share the last entry of `goals`.
+    /// Like `downs`, but for checking safety after stabilisation. It includes the sets of all
+    /// liveness properties, even unselected ones. In its masks, all properties without a client use
+    /// the bit of the last entry of `goals`.
     pub safety_downs: Vec<Down>,
     /// One entry for each liveness property, and a last entry without a goal or a client. Empty if
     /// timers have no durations.
@@ -125,7 +127,8 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Collects the distinct sets of down actors from pairs of a property's index and its sets.
+/// Lists the distinct sets of down actors, each with the properties that tolerate it. Each input
+/// item is a property's index and the sets that this property tolerates.
 fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),

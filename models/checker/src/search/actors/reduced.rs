@@ -39,7 +39,7 @@ pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Dec
     catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
 }
 
-/// Checks the parts of the symmetry that do not depend on a run.
+/// Checks that the initial state, the tolerated crashes and the clients are symmetric.
 fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
     let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
@@ -128,11 +128,13 @@ fn search(
     attempt(cache(&[])).map(|()| Some(note))
 }
 
-/// Checks safety by subsumption, and checks liveness on the runs that start in each tuple.
+/// Checks safety by subsumption, and checks liveness from each reachable *tuple* (a state without
+/// its messages).
 ///
 /// # Errors
 ///
-/// If the model needs the full search, which also reports a panic with its run.
+/// If the model needs the full search. That includes a model that panics, because only the full
+/// search can report the run to the panic.
 pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     _shared: &Arc<PartialSynchrony<A, C, H>>,
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,

@@ -1,4 +1,5 @@
-//! Checks the conditions under which the second phase may start from empty networks only.
+//! Checks that the search after stabilisation may assume an initially empty network. This is sound
+//! if the messages in flight can always be delivered, and those deliveries terminate.
 
 use foldhash::{HashMap, HashSet};
 
@@ -9,8 +10,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Returns a reason if a run may stabilise without reaching one of `tuples` with an empty
-    /// network.
+    /// Checks that the messages in flight at stabilisation always drain, leaving the actors in one
+    /// of the known `tuples` (states without messages). Returns the reason if they may not.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -35,8 +36,10 @@ impl Steps {
         ))
     }
 
-    /// Lists the deliveries and random choices under all permutations, and the event that each
-    /// number stands for. A choice counts as a message sent by the step that leaves it pending.
+    /// Lists every delivery and random choice as a `Reaction`, including their permuted copies. A
+    /// reaction refers to events by their index in the second list.
+    ///
+    /// A step that requests a random choice is treated as if it sent the choice as a message.
     fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {
         let (mut events, mut numbers) = (Vec::new(), HashMap::default());
         let (mut reactions, mut seen, cache) = (Vec::new(), HashSet::default(), &mut self.cache);

@@ -13,10 +13,10 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
-/// If a tuple gains more messages than this, the search assumes that it gains infinitely many.
+/// `close` assumes that it will never reach a fixed point once it has added this many messages.
 const ANSWERS_MAX: u32 = 4096;
 
-/// The number of a [`Step`] in its [`Space`].
+/// The index of a [`Step`] in its [`Space`].
 pub type StepId = u32;
 
 #[derive(Clone)]
@@ -38,7 +38,7 @@ pub trait Space {
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
 }
 
-/// A step that changes the tuple.
+/// A step that changes a local state or the history, instead of only sending messages.
 #[derive(Clone, Copy)]
 pub struct Move {
     pub step: StepId,
@@ -52,7 +52,8 @@ pub struct Move {
 /// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
 struct Menu {
-    /// The messages that the actor can send without changing the tuple, as an index into `sets`.
+    /// The messages sent by steps that change neither the local state nor the history, as an index
+    /// into `sets`.
     answers: u32,
     moves: Range<u32>,
 }
@@ -61,19 +62,19 @@ struct Menu {
 pub struct Moves {
     /// Whether a message stays in the network even if its receiver is not an actor.
     pub keeps_all: bool,
-    /// The envelope that each slot stands for.
+    /// The envelope for each slot (bit position) of a message set.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
-    /// The image of each slot, indexed by permutation and then by slot.
+    /// `images[permutation][slot]` caches the slot of the permuted envelope.
     images: Vec<Vec<Option<Slot>>>,
     /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
-    /// The set of messages that are spent in each local state.
+    /// For each local state, the messages that the actor will ignore forever.
     spent: Vec<Vec<u32>>,
     pub sets: Lists,
     /// The messages that each step sends, as an index into `sets`.
     sent: HashMap<StepId, u32>,
-    /// The local state, the history and the inbox of each menu.
+    /// The cache key of each entry in `menus`: a local state, a history and an inbox.
     keys: Lists,
     menus: Vec<Menu>,
     all: Vec<Move>,
@@ -89,7 +90,8 @@ impl Moves {
         }
     }
 
-    /// Returns the envelope's slot, or `None` if the envelope has no effect while in flight.
+    /// Returns the envelope's bit position in a message set, allocating one if needed. Returns
+    /// `None` if the receiver is not an actor, unless `keeps_all` is set.
     fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
         let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
         let is_kept = self.keeps_all || inbox.is_some();
@@ -165,7 +167,8 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // Only plain deliveries are deduplicated: reports need all timeouts and violations.
+                // Below, a delivery is skipped if an earlier step has the same result. Timeouts and
+                // steps that violate a property are always kept, because the report needs them.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {
@@ -200,7 +203,8 @@ impl Moves {
         spent.for_each(|it| bits::remove_all(network, it));
     }
 
-    /// Takes every step that only adds messages. Returns whether a fixed point was reached.
+    /// Saturates `network` by repeatedly taking the steps that send messages and change nothing
+    /// else. Returns `false` if the network keeps growing without reaching a fixed point.
     pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
         let messages_max = bits::count(network) + ANSWERS_MAX;
         while bits::count(network) <= messages_max {
@@ -220,7 +224,8 @@ impl Moves {
         false
     }
 
-    /// Lists the moves of a state to which `close` has been applied.
+    /// Fills `moves` with the steps that change a local state or the history. `close` must already
+    /// have saturated `network`.
     pub fn list(
         &mut self,
         space: &mut dyn Space,

@@ -1,5 +1,7 @@
-//! Checks that the trigger of a *leads to* stays true until its goal is true. The search from
-//! tuples relies on this condition.
+//! Checks that the trigger of a leads-to property stays true until its goal is true.
+//!
+//! The search after stabilisation relies on this, because it sees only the current state and cannot
+//! know about an earlier trigger. A step that breaks the rule *drops an obligation*.
 
 use super::subsumption::TupleId;
 use crate::search::actors::ids::network::NONE;
@@ -11,9 +13,9 @@ use crate::search::synchronous::Mask;
 pub struct Obligations {
     /// The sets of down actors that some *leads to* property tolerates. The first set is empty.
     downs: Vec<Down>,
-    /// The goals of each tuple, as a union over all `downs`.
+    /// The status of the properties for each `TupleId`, combined over all sets in `downs`.
     tuples: Vec<Goals>,
-    /// The properties whose trigger a step has made false before the goal was true.
+    /// The properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
 }
 
@@ -36,8 +38,8 @@ impl Obligations {
         }
     }
 
-    /// Whether some property is pending in `from` and idle in `to`. Only then can a step between
-    /// these tuples drop an obligation.
+    /// A quick test of whether `note_step` is needed. It is true if some property awaits its goal
+    /// in `from`, while both its trigger and its goal are false in `to`.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -45,7 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records a new tuple, and checks whether the crash of a set in `downs` drops an obligation.
+    /// Evaluates the triggers and goals on a newly found `tuple`. Adds a property to `dropped` if
+    /// crashing a set in `downs` makes its trigger false while its goal is still false.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -56,7 +59,8 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // A delivery or a choice can also occur after stabilisation, with some actors down.
+        // Deliveries and choices can also happen after stabilisation, so check them with every set
+        // of crashed actors. Check other inputs only with the first set, which is empty.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

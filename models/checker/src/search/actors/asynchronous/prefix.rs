@@ -1,4 +1,5 @@
-//! Finds every tuple before stabilisation, and records the tuples that show a property.
+//! Finds every reachable *tuple* (a state without its messages) before stabilisation, and records
+//! the first example or counterexample of each property.
 
 use itertools::Itertools;
 
@@ -16,11 +17,12 @@ use crate::search::actors::plan::Plan;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
-/// The state that shows a property. A step property also has the step from that state.
+/// The last state of an example or a counterexample. For a step property, the second field is the
+/// violating step from that state.
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
-/// Estimates how far a tuple is from a wanted one.
+/// An optional heuristic that guides the search. States with a lower distance are expanded first.
 type Distance<'a> = Option<&'a mut dyn FnMut(&mut Cache, &[Id]) -> u16>;
 
 pub struct Prefix<'a> {
@@ -31,7 +33,8 @@ pub struct Prefix<'a> {
     pub obligations: Obligations,
     /// The first state found for each tuple, or `None` if the model's boundary excludes the tuple.
     pub firsts: Vec<Option<Number>>,
-    /// Whether each step has been noted for the report: `[history unchanged, history changed]`.
+    /// Whether each step has already been recorded for the report. A step has two flags: index 1
+    /// for when it changes the history, and index 0 for when it does not.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -57,7 +60,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // A guided search ends too early to verify the `spent` hint.
+        // Ignore the `spent` hint if `distance` guides the search. Such a search stops early, and
+        // only a complete search can verify the hint.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -117,7 +121,7 @@ impl<'a> Prefix<'a> {
         self.witnessed |= shown;
     }
 
-    /// Evaluates the boundary and the properties on the candidate's tuple, which is new.
+    /// Evaluates the boundary and the properties on `self.search.tuple`, when it is first reached.
     fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
         let (is_within, shown) = cache.judge((&tuple, &[]), &[], !self.witnessed);
@@ -134,16 +138,17 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // Ignoring a boundary only adds states, so a boundary that excludes nothing needs no
-            // declaration.
+            // The boundary rejects this state. Pruning it is sound only if the boundary ignores the
+            // network, which the user has not declared. Accepting a state is always sound.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Checks that the boundary and the unscoped properties give the same results with an empty
-    /// network, with a full network, and with actors down.
+    /// Tests the `ignore_network` declaration on one state. Removing the messages or crashing
+    /// actors must not affect the boundary or any property without a scope. If nothing is declared,
+    /// only the boundary is tested.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -152,7 +157,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
-            // A boundary on the size of the network may be all that keeps the model finite.
+            // Test the boundary on the largest network so far. If the model is finite only because
+            // its boundary limits the network, this search would otherwise never end.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within

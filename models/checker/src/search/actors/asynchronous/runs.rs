@@ -14,7 +14,7 @@ use crate::search::subsumption::{NO_PARENT, Number};
 /// Called with `(cache, tuple, target)`. Says whether a run may end in `tuple` instead of `target`.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
-/// A run on ids, with its last state.
+/// A run under construction: its events so far, and the state that they lead to.
 struct Walk {
     events: Vec<Event>,
     tuple: Tuple,
@@ -66,8 +66,8 @@ impl Walk {
         Some(walk)
     }
 
-    /// Permutes the run so that its last tuple is canonical. The result is still a run, because the
-    /// initial state is symmetric.
+    /// Permutes the actors throughout the run, so that the run ends in a canonical state. The
+    /// permuted run is valid too, because the initial state is symmetric.
     fn canonicalise(&mut self, cache: &mut Cache) {
         let mut least = cache.group.all().collect();
         cache.keep_least(&self.tuple, &[], &mut least);
@@ -143,7 +143,7 @@ impl Prefix<'_> {
         events
     }
 
-    /// A run that shows the property with this index, if the search has found one.
+    /// Returns an example or a counterexample for property `index`, if the search has found one.
     pub fn witness(&mut self, index: usize) -> Option<Script> {
         let Witness(number, last) = self.witnesses[index]?;
         let last = last.map(|id| self.steps.step(id).event);
@@ -157,8 +157,9 @@ impl Prefix<'_> {
         })
     }
 
-    /// Returns a run that stabilises in the tuple of state `number`. If `is_whole` is false, only
-    /// the local states of the running actors must match that tuple.
+    /// Builds a run that reaches state `number` and continues with `stable`. Shortening the run
+    /// preserves the final states of the running actors. With `is_whole`, it also preserves the
+    /// history and the states of the crashed actors.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

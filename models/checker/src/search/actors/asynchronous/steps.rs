@@ -19,7 +19,7 @@ pub struct Steps {
     histories: HashMap<(Id, StepId), Id>,
     pub uses_spent: bool,
     pub spent: Spent,
-    /// A delivery or a random choice that leaves the bounds.
+    /// The first delivery or random choice that a bound or the boundary has disabled.
     pub disabled: Option<Event>,
 }
 

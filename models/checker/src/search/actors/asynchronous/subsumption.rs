@@ -1,5 +1,5 @@
-//! The search by subsumption. A state *subsumes* another state if it has the same tuple and a
-//! superset of the messages.
+//! The search by subsumption. A state *subsumes* another state if it has the same *tuple* (local
+//! states and history) and a superset of the messages.
 //!
 //! * **Claim:** a search that keeps only the maximal states reaches every tuple, because a state
 //!   can take every step of the states that it subsumes. A drop leads to a subsumed state. A crash
@@ -27,16 +27,17 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Every n-th expansion takes the oldest state. A buggy protocol can have infinitely many states of
-/// a low rank, which would otherwise prevent the search from reaching a violation.
+/// One expansion in this many takes the oldest state instead of following the priority queue. A
+/// buggy protocol can have infinitely many high-priority states, which would starve the rest and
+/// could hide a violation.
 const OLDEST_EVERY: usize = 32;
 /// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
 
-/// The number of a canonical tuple, in the order of discovery.
+/// The id of a canonical tuple (a state without its messages), in order of discovery.
 pub type TupleId = u32;
 
-/// A state that was maximal at some time.
+/// A stored state. It stays stored even if a later state subsumes it.
 struct Node {
     tuple: TupleId,
     depth: u32,
@@ -47,10 +48,10 @@ struct Node {
     is_open: bool,
 }
 
-/// The maximal states of a tuple.
+/// States that differ only in their messages, and of which none subsumes another.
 struct Antichain {
-    /// A measure that mostly grows along a run. Expanding the lowest rank first avoids most states
-    /// that would be subsumed later.
+    /// An estimate of how late in a run these states occur. The search expands low ranks first, so
+    /// that it rarely expands a state which is subsumed later.
     rank: u32,
     states: SmallVec<[(Summary, Number); 1]>,
 }
@@ -77,9 +78,10 @@ impl Parent {
 #[derive(Default)]
 pub struct Subsumption {
     pub moves: Moves,
-    /// Whether to merge all states of a tuple by uniting their messages. Merging may add tuples.
+    /// Whether states that differ only in their messages are merged into one, with the union of the
+    /// messages. This over-approximates the reachable states.
     pub merges: bool,
-    /// The subgroup of permutations that leave the first tuple unchanged.
+    /// The permutations used for symmetry reduction: those that map the initial `tuple` to itself.
     permutations: Permutations,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
@@ -87,26 +89,28 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// For each orbit of local states or histories, the number of changes on the path that first
-    /// reached the orbit.
+    /// The rank of each local state and history, keyed by its orbit under symmetry. A value's rank
+    /// is one more than the rank of the value from which it was first reached.
     ranks: HashMap<u32, u32>,
     /// The lowest rank comes first, and then the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     oldest: Number,
     pub expanded: usize,
     pub progress: Progress,
-    /// The *candidate* is the canonical state that [`Self::keep`] considers.
+    /// This field and the next three describe the *candidate*: the latest successor, in canonical
+    /// form. [`Self::keep`] decides whether to store it.
     pub tuple: Tuple,
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that make the candidate's tuple canonical. `least[0]` has been applied.
+    /// The permutations that map the successor to the canonical `tuple`. `network` has already been
+    /// permuted by `least[0]`.
     least: Permutations,
     image: Vec<u32>,
 }
 
 impl Subsumption {
-    /// Creates a search whose candidate is the given initial state.
+    /// Creates a search from the given initial state. The caller must call `keep` to store it.
     pub fn new(cache: &mut Cache, mut moves: Moves, (tuple, envelopes): (&[Id], &[Id])) -> Self {
         let mut search = Self {
             network: moves.set_of(cache, envelopes),
@@ -123,7 +127,8 @@ impl Subsumption {
         search
     }
 
-    /// Makes a successor the candidate. Returns its tuple's id, and whether the tuple is new.
+    /// Computes the successor of `parent` under `step`, which `keep` can then store. Returns the id
+    /// of its tuple (the state without messages), and whether that tuple is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -169,7 +174,8 @@ impl Subsumption {
         is_new
     }
 
-    /// Raises the rank of the candidate's tuple, so that nearer tuples are expanded first.
+    /// Sets the heuristic distance of the last proposed state. The distance goes into the high bits
+    /// of the rank, so the states nearest to the target are expanded first.
     pub fn set_distance(&mut self, distance: u16) {
         let rank = &mut self.antichains[self.id as usize].rank;
         *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
@@ -230,7 +236,8 @@ impl Subsumption {
         }
     }
 
-    /// Stores the candidate and removes the states that it subsumes. Skips a subsumed candidate.
+    /// Stores the last proposed state, unless a stored state subsumes it. Removes the states that
+    /// the new state subsumes.
     pub fn keep(&mut self, space: &mut dyn Space) -> Result<(), Declined> {
         if self.is_subsumed(space.cache()) {
             return Ok(());
@@ -251,7 +258,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // `close` may have removed spent messages, so the candidate may now be subsumed.
+        // Test for subsumption again if `close` has removed messages that their receivers ignore.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }

@@ -1,7 +1,7 @@
-//! Visits every state with its messages. Models that allow no reduction need these searches.
+//! The unreduced searches, which visit every state including its messages.
 //!
-//! `stepper` lets the general breadth-first search step an `ActorModel` on ids. `timed` starts the
-//! search with durations from every state.
+//! `stepper` runs an `ActorModel` on interned states for the general breadth-first search. `timed`
+//! checks liveness with timer durations, starting from every reachable state.
 
 use stateright::actor::ActorModel;
 
@@ -18,12 +18,14 @@ mod timed;
 use stepper::ActorStepper;
 pub use timed::explore_timed;
 
-/// Searches on ids where possible. The counts and verdicts equal those of [`explore_model`].
+/// Searches an `ActorModel`, using interned states where possible. The counts and verdicts equal
+/// those of [`explore_model`].
 pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
     parts @ (model, properties, fairness): Parts<'_, ActorModel<A, C, H>>,
     settings: &Settings<'_>,
 ) -> Exploration<ActorModel<A, C, H>> {
-    // A step property needs a typed copy of every successor, so ids would save nothing.
+    // Skip interning if there is a step property. Such a property needs every successor as a full
+    // `ActorModelState`, so interning would save nothing.
     let is_of_steps = |it: &Property<_>| {
         matches!(
             it.condition,
@@ -34,7 +36,8 @@ pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
         let tables = Tables::default();
         let stepper = || ActorStepper::new(parts, &tables);
         let found = explore_with(model, properties, fairness, settings, &stepper);
-        // After a panic, search again: the stepper reorders actions, so it cannot name the cause.
+        // If the model panicked, fall through to the general search. `ActorStepper` reorders the
+        // actions, so it cannot report which action caused the panic.
         if found.panic.is_none() {
             return found;
         }

@@ -17,10 +17,11 @@ use crate::search::stepper::{
     ClassName, Fingerprint, Plane, Stepper, Successors, class_of, fingerprint, is_witness,
 };
 
-/// The most outcomes that a thread caches. A history can make every step's outcome distinct.
+/// The size limit of each thread's `outcomes` cache. The cache key includes the history, so some
+/// models would otherwise add an entry for every step.
 const OUTCOMES_MAX: usize = 1 << 20;
 
-/// An action on ids.
+/// An `ActorModelAction` whose payload is interned.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 enum Input {
     Deliver(Id),
@@ -67,8 +68,8 @@ fn action<A: CheckableActor, H: History>(parts: &Mirrors<A, H>, input: Input) ->
     }
 }
 
-/// Lets the model take a step on an ordered network that holds only the input. Afterwards, that
-/// network holds exactly the messages that were sent.
+/// Computes the outcome of a step by calling the model. The step runs on an ordered network that
+/// holds at most the message to deliver, so the resulting network is exactly what the actor sent.
 #[cold]
 fn outcome<A: CheckableActor, C, H: History>(
     model: &ActorModel<A, C, H>,

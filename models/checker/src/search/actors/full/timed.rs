@@ -1,6 +1,6 @@
-//! Checks liveness with durations when the search from tuples does not apply. This search visits
-//! every state before stabilisation, and starts `timed` from each stabilising step, with the
-//! messages that are in flight.
+//! Checks liveness with timer durations for models that cannot use subsumption. The search visits
+//! every state before stabilisation. Wherever the system can stabilise, it passes the state and its
+//! messages to `stable::timed`.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -77,8 +77,9 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 }
 
-/// Decides the properties of `parts` in the runs after stabilisation. They are all
-/// [`Liveness`](crate::Liveness) properties, [`DELIVERIES_END`], or safety that covers those runs.
+/// Checks the runs after stabilisation. Each property in `parts` must be a
+/// [`Liveness`](crate::Liveness) property, [`DELIVERIES_END`], or a safety property that also
+/// applies after stabilisation.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -121,7 +122,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // The last goal stands for the runs without a client.
+            // To check safety in runs without a client, also select the extra last entry of
+            // `plan.goals`, which exists for those runs.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -166,9 +168,11 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     })
 }
 
-/// The full search of a model with durations. The general search decides all properties but those
-/// of [`Liveness`](crate::Liveness), because it knows no deadline and no worst case. `None` if the
-/// timers take turns, or if no property needs durations.
+/// Runs the unreduced search on a model with timer durations. Returns `None` if the model has no
+/// durations, or if no property needs them.
+///
+/// [`Liveness`](crate::Liveness) properties go to the timed search, which handles deadlines and
+/// worst-case times. The other properties go to the general search.
 pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -214,7 +218,8 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // The general search reports a panic with its run, but does not check deadlines.
+            // Fall back to the general search, which can report a panic with its run. It does not
+            // check deadlines, so a `Liveness` property that passes there stays undecided.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

@@ -11,10 +11,10 @@ use smallvec::SmallVec;
 use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
-/// The largest group size. A larger group is replaced by a subgroup that fixes the last actors.
+/// The maximum number of permutations. If there would be more, the last actors are not permuted.
 const ORDER_MAX: usize = 720;
 
-/// The number of a permutation in its [`Group`].
+/// The index of a permutation in its [`Group`].
 pub type Permutation = u16;
 pub const IDENTITY: Permutation = 0;
 
@@ -30,14 +30,14 @@ pub struct Generator {
 }
 
 pub struct Group {
-    /// The identity, then the generators, then the products of a generator and an earlier entry.
+    /// All permutations, in breadth-first order: the identity, the generators, then their products.
     maps: Vec<Map>,
     inverses: Vec<Permutation>,
     products: Vec<Permutation>,
     pub generators: Vec<Generator>,
     /// The first evidence that the actors are not interchangeable.
     fault: OnceLock<String>,
-    /// Whether the symmetry check has skipped any tuple because of sampling.
+    /// Whether the symmetry check has covered only a sample of the states.
     pub is_sampled: AtomicBool,
 }
 

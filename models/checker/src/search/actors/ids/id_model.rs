@@ -11,7 +11,8 @@ use crate::search::actors::model::Mark;
 use crate::search::actors::model::span::Span;
 use crate::search::synchronous::Mask;
 
-/// The words of a state that precede its envelopes: see [`super::network`].
+/// A state without its messages in flight: the ids of the history and of each actor's local state.
+/// [`super::network`] defines the layout.
 pub type Tuple = SmallVec<[Id; 16]>;
 
 /// The local states of a tuple.
@@ -19,7 +20,7 @@ pub fn locals(tuple: &[Id]) -> &[Id] {
     &tuple[LOCALS..]
 }
 
-/// A kind of value that has ids.
+/// The kinds of interned values. Each kind has its own id space.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub enum Part {
     Local,
@@ -31,7 +32,7 @@ pub enum Part {
 /// The cause of an actor's step.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Input {
-    /// Holds the id of an envelope.
+    /// The delivery of the envelope with this id.
     Deliver(Id),
     /// `Timeout` and `Choose` hold the id of an action.
     Timeout(Id),
@@ -49,7 +50,8 @@ pub struct Outcome {
     pub local: Id,
     /// The envelopes, in the order in which the actor sends them.
     pub sent: SmallVec<[Id; 4]>,
-    /// The sorted timeout ids of the timers that the step sets. Empty if timers have no durations.
+    /// The timers that the step sets, as the sorted ids of their timeout actions. Empty if timers
+    /// have no durations.
     pub set: SmallVec<[Id; 4]>,
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
@@ -66,7 +68,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// The calls of one step, in order.
+    /// Lists the calls that one step makes: first for the received message, then for each sent one.
     pub fn all(input: Input, sent: &[Id]) -> impl Iterator<Item = Self> {
         let received = match input {
             Input::Deliver(envelope) => Some((envelope, true)),
@@ -82,10 +84,10 @@ impl Record {
     }
 }
 
-/// What the liveness properties say about the running actors.
+/// The status of the liveness properties in one state, with one bit per property.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub struct Goals {
-    /// The properties whose goal is false and whose trigger, if they have one, is true.
+    /// The properties that await their goal: the goal is false, and the trigger (if any) is true.
     pub pending: Mask,
     /// The *leads to* properties whose trigger and goal are both false.
     pub idle: Mask,
@@ -101,12 +103,13 @@ impl Goals {
     }
 }
 
-/// A model without its types. It caches nothing. `running` has a local state for each actor, or
-/// `NONE` if the actor is down.
+/// A type-erased model that works on the ids of interned values. It caches no results.
+///
+/// A `running` argument lists each actor's local state, with `NONE` for an actor that is down.
 pub trait IdModel: Send {
     /// The same model with the same ids, for another thread.
     fn fork(&self) -> Box<dyn IdModel>;
-    /// Learns the ids that other threads have made.
+    /// Makes the values that other threads have interned visible to this thread.
     fn update(&mut self);
     /// The initial tuple and envelopes.
     fn initial(&self) -> (&[Id], &[Id]);
@@ -115,16 +118,17 @@ pub trait IdModel: Send {
     /// Returns `None` if the model takes no step. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
     fn recorded(&mut self, history: Id, record: Record) -> Id;
-    /// Whether a record changes any history that has an id.
+    /// Whether `record` would change any of the histories interned so far.
     fn changes_some_history(&self, record: Record) -> bool;
-    /// Applies each list of records to each known history. A result without an id is `None`.
+    /// Applies each list of records to each interned history. The result is indexed by list and
+    /// then by history. An entry is `None` if the resulting history has not been interned.
     fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
     /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.
     fn hash(&self, part: Part, id: Id) -> u64;
     fn storage_hash(&self, local: Id) -> u64;
-    /// The number of bytes that hashing a tuple reads, as an estimate of its size.
+    /// Estimates the size of `tuple` in bytes, by counting what its values write to a hasher.
     fn size(&self, tuple: &[Id]) -> usize;
     fn state(&self, local: Id) -> &dyn Any;
     fn history(&self, id: Id) -> &dyn Any;
@@ -141,11 +145,11 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Returns whether `state` (a tuple and its envelopes) is within the boundary, and which `open`
-    /// properties `state` shows. The actors in `down` have crashed.
+    /// Evaluates `state` with the actors in `down` crashed. Returns whether it is within the
+    /// boundary, and the properties in `open` for which it is an example or a counterexample.
     fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
-    /// Whether a step has set an unusable duration.
+    /// Whether a step has set a timer to an unsupported duration, such as zero.
     fn is_refused(&self) -> bool;
     fn note(&self, mark: Mark, event: Event);
     fn describe(&self, event: Event) -> String;

@@ -8,7 +8,7 @@ const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Default)]
 pub struct Lists {
-    /// Stores each list as its number, its length and its ids, so that a lookup reads one place.
+    /// All lists, each stored as `[number, length, ids...]` so that a lookup reads adjacent memory.
     words: Vec<Id>,
     /// The position of each list in `words`.
     starts: Vec<u32>,

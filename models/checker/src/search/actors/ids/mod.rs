@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache with the same ids for another thread, limited to the `wanted` state
-    /// properties.
+    /// Returns a cache for another thread, sharing the interned values. Among the state properties
+    /// with a scope, the new cache evaluates only those in `wanted`.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -140,7 +140,8 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        // Another actor may send the same messages in another order.
+        // Check that each permuted step yields the permuted history. This can fail if a symmetric
+        // actor sends the same messages in a different order.
         for by in self
             .group
             .others()
@@ -166,7 +167,8 @@ impl Cache {
 
     /// Records the use of a timer, or the effect of a restriction, for the report.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
-        // A timer may name an actor, and the search meets only some of the timer's images.
+        // Record a timeout under every permutation. A timer may contain an actor's id, and the
+        // symmetry reduction would otherwise hide some of those timers from the report.
         let is_timeout = matches!(input, Input::Timeout(_));
         if is_timeout && !self.orbits.noted.insert((mark, input)) {
             return;

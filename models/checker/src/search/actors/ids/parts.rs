@@ -40,7 +40,7 @@ impl<A: Actor> Local<A> {
         }
     }
 
-    /// The timeouts, the random choices, and the crash or the recovery.
+    /// Lists the actor's local actions: first its crash or recovery, then timeouts and choices.
     pub fn actions(&self) -> Vec<Action<A>> {
         let actor = self.actor.into();
         let mut actions = vec![match self.is_crashed {
@@ -93,7 +93,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
         }
     }
 
-    /// Learns the parts of the states that other threads have reached.
+    /// Makes the values that other threads have interned visible to this thread.
     pub fn update(&mut self) {
         self.locals.update();
         self.histories.update();
@@ -151,7 +151,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
     }
 }
 
-/// A state that hashes by the contents of its parts.
+/// Hashes an interned state by its values instead of its ids, which depend on thread timing.
 pub struct Contents<'a, A: Actor, H>(pub &'a Mirrors<A, H>, pub &'a [Id]);
 
 impl<A: Actor, H: History> Hash for Contents<'_, A, H> {

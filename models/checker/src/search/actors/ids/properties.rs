@@ -1,5 +1,5 @@
-//! Evaluates properties on ids. A property with a scope is evaluated once for each distinct
-//! argument.
+//! Evaluates properties on interned states. A property with a scope consists of clauses, each of
+//! which reads a small part of the state. Their results are cached for each distinct argument.
 
 use std::sync::Arc;
 
@@ -24,30 +24,30 @@ pub struct Properties {
     pub liveness: Vec<&'static str>,
     /// Each clause, paired with the bit of the property that it belongs to.
     pub clauses: Vec<(Mask, Clause)>,
-    /// The state properties that have no clause.
+    /// The state properties without a scope, which must be evaluated on whole states.
     pub unscoped: Mask,
 }
 
-/// Local states are in one *class* if they have equal views, under every permutation.
+/// The id of a class of local states that no clause can tell apart, under any permutation.
 type Class = u32;
 
 pub struct Views {
     /// The clauses that read a view of an actor. The clauses in `of_history` read only the history.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
-    /// The index of each [`Clause::Every`] in `of_actors`, with its property.
+    /// For each [`Clause::Every`], its index in `of_actors` and the bit of its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
     /// For each local state, the id of its views and the id of its class.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// The id of a class's views under each permutation.
+    /// For each class, one id into `values` per permutation: the views of the permuted state.
     classes: Lists,
-    /// These three fields cache the properties shown by a history, by a class together with a
-    /// history, and by a pair of classes.
+    /// `histories`, `actors` and `pairs` cache the results of the `History`, `Actor` and `Pair`
+    /// clauses. Each result is the mask of the properties that have a matching clause.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
-    /// Caches the properties that joint clauses show, keyed by all actors' classes and the history.
+    /// Caches the results of the `Joint` clauses, keyed by every actor's class and the history.
     joint: HashMap<(Tuple, Id), Mask>,
     /// Caches whether a class satisfies a [`Clause::Every`], keyed by class and clause index.
     satisfied: HashMap<(Class, usize), Mask>,
@@ -207,8 +207,10 @@ impl Cache {
         })
     }
 
-    /// Returns the scoped properties that `tuple` shows. The result may omit properties that its
-    /// predecessor `before` already shows. `before` is empty if there is no predecessor.
+    /// Returns the scoped properties for which `tuple` is an example or a counterexample.
+    ///
+    /// A clause may be skipped if its arguments are the same as in the predecessor `before`. Pass
+    /// an empty `before` to evaluate every clause.
     pub fn shown_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
         let (history, mut shown) = (tuple[HISTORY], 0);
         let is_new_history = before.get(HISTORY) != Some(&history);
@@ -258,7 +260,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // The images need no check here: ignoring the boundary for them can only add states.
+        // Skip the symmetry check if there is no property to evaluate and the state is within the
+        // boundary. Even if a permuted copy is outside, treating it as inside only adds states.
         if open == 0 && own.0 {
             return own;
         }

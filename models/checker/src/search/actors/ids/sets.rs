@@ -1,4 +1,5 @@
-//! Interns sets of local states and of histories. A set can replace a single value in a tuple.
+//! Interns sets of local states and sets of histories. The search by rounds puts a set's id in
+//! place of a single value's id, to represent many states at once.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -36,8 +37,9 @@ pub struct Sets {
     /// Maps a local state or a set to the list of its members' classes, as an index into `classes`.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// These three fields cache the properties shown by a set of histories, by a list of classes
-    /// together with such a set, and by a pair of lists.
+    /// `histories`, `actors` and `pairs` cache the results of the `History`, `Actor` and `Pair`
+    /// clauses over whole sets. In a key, an `Id` is a set of histories and a `u32` indexes
+    /// `classes`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -58,7 +60,7 @@ impl Sets {
 }
 
 impl Cache {
-    /// Learns the ids that other threads have made.
+    /// Makes the values and sets that other threads have interned visible to this thread.
     pub fn update(&mut self) {
         self.sets.table.update();
         self.model.update();
@@ -126,8 +128,8 @@ impl Cache {
         })
     }
 
-    /// Returns the scoped properties that are shown for some choice of one member from each set.
-    /// Clauses that read all actors jointly are skipped.
+    /// Evaluates the scoped properties on a tuple of sets. A property is returned if picking one
+    /// member from each set can give an example or a counterexample. `Joint` clauses are skipped.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

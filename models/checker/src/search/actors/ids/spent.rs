@@ -1,6 +1,7 @@
 //! The searches forget *spent* messages, which their receiver will ignore from now on.
 //!
-//! * **Claim:** forgetting a spent message does not change the set of reachable tuples.
+//! * **Claim:** forgetting a spent message does not change which combinations of local states and
+//!   histories are reachable.
 //! * **Condition:** the message has no effect in a local state for which it is declared spent, and
 //!   it stays spent after every step from that state.
 //! * **Check:** [`Spent::check`] verifies both parts once the search has found all steps.

@@ -1,10 +1,11 @@
 //! Symmetry reduction (Ip and Dill, *Better verification through symmetry*, 1996).
 //!
-//! * **Claim:** tuples that differ only by a permutation have the same futures, so the search needs
-//!   only the least of them.
+//! * **Claim:** states that differ only by a permutation of the actors behave alike, so the search
+//!   needs only one of them.
 //! * **Condition:** renaming is a group action, and every function of the model commutes with it.
-//! * **Check:** [`Cache`] calls each function on every image of its argument. Only the functions of
-//!   whole tuples have a [limit](COMPARISONS_MAX). `spent` has its own check.
+//! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
+//!   Functions that read all actors at once are only sampled beyond a [limit](COMPARISONS_MAX).
+//!   `spent` has its own check.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -22,8 +23,9 @@ use super::{Cache, at};
 use crate::search::actors::model::Mark;
 use crate::search::distinct::lock;
 
-/// If a group has more than [`ALWAYS_COMPARED_MAX`] permutations, a search compares this many
-/// images of whole tuples. It then compares only one tuple in [`SAMPLE_EVERY`] with its images.
+/// The budget for comparing whole states with their permuted copies. After this many comparisons,
+/// only one state in [`SAMPLE_EVERY`] is checked. The budget does not apply to groups with at most
+/// [`ALWAYS_COMPARED_MAX`] permutations.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
@@ -36,11 +38,11 @@ type Renamed = HashMap<(Part, Id, Permutation), Id>;
 /// A local state and an input, with the outcome.
 pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 
-/// The images of the values that one thread has met.
+/// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// For each value, the position of its orbit in `images`, and the permutation that maps the
-    /// orbit's first value to that value. Indexed by [`table`] and then by id.
+    /// Locates each value as `(first, by)`: its orbit begins at `images[first]`, and permuting that
+    /// first entry with `by` gives the value. Indexed by [`table`] and then by id.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
@@ -48,11 +50,12 @@ pub struct Orbits {
     renamed: Arc<Mutex<Renamed>>,
     /// The number of calls of [`Cache::compared`].
     tuples: usize,
-    /// The marks that have already been recorded for a timeout and all of its images.
+    /// The timeouts that `Cache::note` has already recorded, each with its mark.
     pub noted: HashSet<(Mark, Input)>,
 }
 
-/// Each [`Part`] has one table for its values and one for its sets.
+/// Returns the index into `Orbits::places`. Each [`Part`] has one table for values and one for
+/// sets.
 #[inline]
 fn table(part: Part, id: Id) -> usize {
     2 * part as usize + usize::from(id >= SET)
@@ -68,7 +71,8 @@ impl Orbits {
 }
 
 impl Cache {
-    /// Computes a value's orbit, and checks that equal products of generators give equal images.
+    /// Computes a value's orbit. Also checks that the renaming is a group action: two sequences of
+    /// generators that form the same permutation must give the same value.
     #[cold]
     fn learn_orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let group = Arc::clone(&self.group);
@@ -157,8 +161,8 @@ impl Cache {
         })
     }
 
-    /// Narrows `among` to the permutations that map `tuple` to its least image. Actors in `down`
-    /// sort last.
+    /// Keeps only the permutations in `among` that make `tuple` canonical. The canonical form has
+    /// the lexicographically smallest hashes, with the actors in `down` sorted last.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -185,7 +189,8 @@ impl Cache {
         }
     }
 
-    /// The permutations under which to check the next whole tuple. Empty if the sample skips it.
+    /// Returns the permutations with which to check the symmetry of the next state. The range is
+    /// empty if sampling skips that state.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -199,7 +204,8 @@ impl Cache {
         0..0
     }
 
-    /// The image of an outcome. Its envelopes keep their order only within each link.
+    /// Permutes an outcome, and normalises it for comparison. The sent envelopes are sorted by
+    /// link, so only their order within a link matters.
     fn outcome_image(&mut self, outcome: &Outcome, by: Permutation) -> Outcome {
         let mut image = outcome.clone();
         image.local = self.image(Part::Local, outcome.local, by);

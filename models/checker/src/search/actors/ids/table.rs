@@ -1,4 +1,4 @@
-//! Gives ids to distinct values. Ids depend on thread timing, so values must be ordered by hash.
+//! Interns values. Ids depend on thread timing, so a deterministic order must use hashes instead.
 
 use std::hash::Hash;
 use std::sync::{Arc, Mutex};

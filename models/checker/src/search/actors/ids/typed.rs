@@ -1,4 +1,4 @@
-//! Turns ids back into an `ActorModelState`, for properties and for steps that are not known yet.
+//! Turns ids back into an `ActorModelState`, to evaluate a property or to compute an uncached step.
 
 use std::sync::Arc;
 

@@ -107,7 +107,8 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Ok(typed)
     }
 
-    /// The tuple and the envelopes in flight. Each link's envelopes keep their order.
+    /// Interns `state`. Returns the ids of its history and local states, and separately the ids of
+    /// its envelopes in flight. Envelopes on the same link keep their order.
     pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
         let actors = 0..self.model.model.actors.len();
         let mut tuple = vec![

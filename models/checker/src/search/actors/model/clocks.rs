@@ -46,8 +46,11 @@ impl Durations {
         Duration::from_nanos_u128(nanoseconds.min(Duration::MAX.as_nanos()))
     }
 
-    /// An unusable range is refused and replaced by the nearest usable one, so that every step
-    /// stays defined. An empty range means its start, as it does for `stateright::actor::spawn`.
+    /// Converts a timer's range to ticks. An empty range means its start, as it does for
+    /// `stateright::actor::spawn`.
+    ///
+    /// An unsupported duration is recorded as an error in `refusal`. It is then rounded to a
+    /// supported one, so that the step can still be taken.
     pub fn span(&self, range: &Range<Duration>, timer: impl Fn() -> String) -> Span {
         let resolution = self.resolution;
         let [least, most] = [range.start, range.end.max(range.start)].map(|duration| {
@@ -107,8 +110,8 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// The times of a run so far, in ticks since stabilisation. They affect no step. Equality and
-/// hashing ignore them, so that a run can return to an earlier state.
+/// Measures a run in ticks since stabilisation, without affecting any step. Equality and hashing
+/// ignore the stopwatch, because otherwise no run could revisit a state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,
@@ -119,9 +122,9 @@ pub struct Stopwatch {
 /// How long a run has waited for a goal.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Wait {
-    /// The time of the latest trigger that opened an obligation, or 0.
+    /// When the wait began: the time of the trigger for a leads-to property, and otherwise 0.
     pub since: u64,
-    /// The longest time in ticks from `since` to a moment at which the goal was due.
+    /// The longest wait so far, in ticks from `since`. `None` if the run has never had to wait.
     pub longest: Option<u64>,
 }
 

@@ -28,7 +28,7 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) goal: OnRunning<A>,
     /// The sorted sets of actors that may stay down. The first is empty.
     pub(in crate::search::actors) down: Vec<Vec<Id>>,
-    /// Whether a list of actors that may stay down was empty.
+    /// Whether the user passed an empty list of actors to `tolerating` or `tolerating_together`.
     pub(in crate::search::actors) tolerates_nobody: bool,
     pub(in crate::search::actors) expected: bool,
     pub(in crate::search::actors) deadline: Option<Duration>,

@@ -1,6 +1,7 @@
 //! Defines partial synchrony as a model that wraps an `ActorModel` and takes its steps.
 //!
-//! The full search and the Explorers run this model. The search from tuples uses it for replay.
+//! The full search and the Explorers run this model. The reduced searches replay their results in
+//! it.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -60,21 +61,21 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The safety properties that also cover the runs after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
     tally: Arc<Tally<A::Timer>>,
-    /// The settings for timer durations, or `None` if the timers take turns.
+    /// The settings for timer durations. With `None`, timers have no durations and fire in rounds.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
-    /// The index of each liveness property's obligation. `None` unless the property is a *leads
-    /// to*.
+    /// For each liveness property, its index in `obligations`, or `None` if it has no trigger.
     obligation_of: Vec<Option<usize>>,
     obligations: Vec<Obligation<A, C, H>>,
-    /// Whether a liveness property may read the history, which must then grow after stabilisation.
+    /// Whether a liveness property may read the history. If so, steps keep recording the history
+    /// after stabilisation.
     extends_history: bool,
     pub(crate) stabilises: bool,
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether a message is dropped only if that can matter: to stay within the boundary, or
-    /// because it would arrive after stabilisation.
+    /// Whether to omit needless `Drop` actions. A drop is still offered if a step would leave the
+    /// boundary, or if the message could arrive after stabilisation.
     omits_drops: bool,
 }
 
@@ -92,7 +93,7 @@ pub struct Phased<S, T> {
     pending: Vec<bool>,
     /// The name of the property whose client runs.
     client: Option<&'static str>,
-    /// The clocks of the timers, or `None` if the timers take turns.
+    /// The clocks of the timers, or `None` if timers have no durations.
     pub(super) clocks: Option<Box<Clocks<T>>>,
 }
 
@@ -268,7 +269,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // The model's own liveness properties have no client, and tolerate no crash.
+        // Also offer a stabilisation without a client, for the properties of the wrapped
+        // `ActorModel`. Those properties apply only if no actor is down.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -285,7 +287,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The timers that may fire in a quiescent state, if it is their turn.
+    /// Returns the timers that are due and whose timeout has an effect. The list includes timers
+    /// that have already fired in this round.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {
@@ -341,7 +344,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         action: Action<A>,
     ) -> Option<ActorModelState<A, H>> {
         let step = |action| self.actor_step(actors, action);
-        // The `ActorModel` leaves a message in flight if its receiver ignores it.
+        // The `ActorModel` has no step for a message that its receiver ignores. Drop such a message
+        // instead, so that the network can drain.
         let mut next = step(action.clone()).or_else(|| match action {
             ActorModelAction::Deliver { src, dst, msg } => {
                 step(ActorModelAction::Drop(Envelope { src, dst, msg }))
@@ -478,8 +482,8 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     next
                 }
                 None => {
-                    // A timer fires again only after all due timers have fired. That starts a new
-                    // round.
+                    // A timer can fire a second time only once all due timers have fired. A repeat
+                    // therefore starts a new round.
                     if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
                         && !fired.insert((*id, timer.clone()))
                     {

@@ -1,7 +1,8 @@
 //! Adapts properties and fairness assumptions to partial synchrony.
 //!
-//! A run that never stabilises satisfies every liveness property, so the prefix needs no fairness.
-//! The state remembers each obligation that the prefix leaves open.
+//! A run that never stabilises satisfies every liveness property, so no fairness is needed before
+//! stabilisation. The state remembers which triggers still await their goals, so a trigger before
+//! stabilisation counts too.
 
 use std::sync::Arc;
 
@@ -21,7 +22,7 @@ pub const DELIVERIES_END: &str = "after stabilisation, deliveries end and the ne
 const ROUNDS: &str =
     "timeouts after stabilisation, in rounds and only while no message is in flight";
 
-/// One case of a *leads to*.
+/// A trigger and the goal that must follow it. A leads-to property has one or more obligations.
 #[derive_where(Clone)]
 pub struct Obligation<A: CheckableActor, C, H: History> {
     /// `None` if the obligation is triggered only once, in the initial state.
@@ -30,7 +31,8 @@ pub struct Obligation<A: CheckableActor, C, H: History> {
 }
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// The open obligations after a step, or in an initial state.
+    /// Returns, for each obligation, whether it has been triggered and still awaits its goal in
+    /// `state`. `before` is the previous state, or `None` if `state` is initial.
     pub(super) fn pending(&self, before: Option<&State<A, H>>, state: &State<A, H>) -> Vec<bool> {
         let is_pending = |(index, it): (usize, &Obligation<A, C, H>)| {
             let was_pending = before.map_or(it.trigger.is_none(), |before| before.pending[index]);
@@ -46,7 +48,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// Returns the condition that the `added` obligations are met in runs that satisfy `applies`.
+    /// Registers the `added` obligations, and returns a leads-to condition for them: an obligation
+    /// that is pending while `applies` holds must eventually reach its goal.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,

@@ -24,8 +24,8 @@ pub enum Mark {
     Disabled,
     Outside,
     Postponed,
-    /// After stabilisation, the timer was pending, fired (`TakenLater`) or was not due
-    /// (`HeldBack`).
+    /// The last three marks describe a timer after stabilisation: it was set (`Pending`), it fired
+    /// (`TakenLater`), or the `due` predicate blocked it (`HeldBack`).
     Pending,
     TakenLater,
     HeldBack,
@@ -46,7 +46,8 @@ pub struct Tally<T> {
     has_changed: AtomicBool,
     /// The sets of actors that were down when a run of the full search stabilised.
     pub downs: Mutex<BTreeSet<Vec<Id>>>,
-    /// The *eventually always* properties whose goal the full search found false in a stable state.
+    /// The eventually-always properties whose goal was false at some point after stabilisation.
+    /// Only the full search fills this set.
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
@@ -54,12 +55,13 @@ pub struct Tally<T> {
 pub struct Restrictions {
     /// One sentence of the report for each effect.
     pub lines: Vec<String>,
-    /// Whether the restrictions removed every step before stabilisation that changes an actor or
-    /// the history.
+    /// Whether the restrictions left nothing to check before stabilisation: they removed some
+    /// steps, and no remaining step changes an actor or the history.
     pub remove_all: bool,
     /// The liveness properties for which every list of tolerated actors was empty.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties whose tolerated crashes occur in no run. Valid only after a full search.
+    /// The properties that tolerate a set of crashes which no run has. Valid only after a full
+    /// search.
     pub lack_crashes: Vec<&'static str>,
     /// The properties whose goal is never false. Valid only after a full search without durations.
     pub never_due: Vec<&'static str>,

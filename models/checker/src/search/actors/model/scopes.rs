@@ -10,7 +10,7 @@ use itertools::Itertools;
 
 use crate::search::erased::ErasedState;
 
-/// A function of an actor's state or of the history, whose type is erased.
+/// A function that takes an actor's state or the history as `dyn Any`.
 pub type Reader<T> = Arc<dyn Fn(&dyn Any) -> T + Send + Sync>;
 type Relation = Arc<dyn Fn(&dyn Any, &dyn Any) -> bool + Send + Sync>;
 type Joint = Arc<dyn Fn(&[ErasedState], &dyn Any) -> bool + Send + Sync>;
@@ -31,7 +31,8 @@ fn relation<S: 'static, T: 'static>(
     Arc::new(move |one, other| holds(typed(one), typed(other)))
 }
 
-/// One way to show a property. It reads an actor's state only through a *view*.
+/// A condition under which an invariant is violated or a witness is reached. Most clauses read an
+/// actor through a *view*, a function that extracts the relevant part of its state.
 #[derive(Clone)]
 pub enum Clause {
     History(Reader<bool>),
@@ -135,8 +136,8 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
     }
 }
 
-/// The alternatives of a [witness](crate::ModelCheck::witness), one of which some run must reach.
-/// [`Invariant`] describes the views.
+/// The conditions of a [witness](crate::ModelCheck::witness). Some reachable state must satisfy at
+/// least one of them. [`Invariant`] explains the `view` arguments.
 #[must_use = "return it to `ModelCheck::witness`"]
 pub struct Witness<S, H>(pub(crate) Invariant<S, H>);
 
@@ -191,11 +192,13 @@ pub struct RoundHints {
 /// What is known about the properties of an `ActorModel`.
 #[derive(Clone, Default)]
 pub struct Scopes {
-    /// The properties whose types hide the network and the crashes.
+    /// The properties that cannot read the network or the crashes, because their predicates receive
+    /// neither.
     pub typed: Vec<&'static str>,
     /// The clauses of the properties that have a scope.
     pub clauses: Vec<(&'static str, Clause)>,
-    /// Whether the user has declared that untyped properties and the boundary ignore the network.
+    /// Whether the user has called `ignore_network`. That declaration covers the boundary and the
+    /// properties that are not in `typed`.
     pub is_declared: bool,
     /// The properties that read the network even if `is_declared` is set.
     pub reads_network: Vec<&'static str>,

@@ -11,7 +11,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// The time that a timer may have left at stabilisation.
+    /// The remaining time of a timer that was set at an unknown earlier moment: from 0 to `most`.
     pub fn begun(self) -> Self {
         Self { least: 0, ..self }
     }

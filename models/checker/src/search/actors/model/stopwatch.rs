@@ -9,7 +9,7 @@ use super::{PartialSynchrony, PhasedAction, State, crashed, running};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// Whether the goal of the liveness property with this index is due, but false.
+    /// Whether liveness property `index` is waiting for its goal in `state`.
     pub(in crate::search::actors) fn is_waiting(&self, state: &State<A, H>, index: usize) -> bool {
         match self.obligation_of[index] {
             Some(obligation) => state.pending[obligation],

@@ -17,7 +17,7 @@ use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
-/// The timers that a step sets and leaves pending. A timer that is set twice has its last range.
+/// The timers that a step sets and does not cancel. If a timer is set twice, the last range wins.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
 /// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
@@ -55,7 +55,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         next.or_else(|| is_step.then(|| actors.clone()))
     }
 
-    /// Calls the handler of a step again, because the `ActorModel` discards the timers' ranges.
+    /// Returns the timers that `action` sets, with their ranges. The `ActorModel` discards the
+    /// ranges, so this function calls the handler a second time.
     fn timers_set_by(
         &self,
         before: &ActorModelState<A, H>,
@@ -101,8 +102,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         spans.collect()
     }
 
-    /// Returns an actor's pending timers after a step, with clocks from `set` or else from `kept`.
-    /// Records a refusal if the two calls of the handler have set different timers.
+    /// Returns an actor's pending timers after a step. A timer in `set` gets a new clock, and
+    /// `kept` supplies the clocks of the others.
+    ///
+    /// `after` and `set` come from separate calls of the handler. If they disagree, the handler is
+    /// nondeterministic, and an error is recorded.
     fn pending_timers(
         &self,
         (after, actor): (&ActorModelState<A, H>, usize),
@@ -195,7 +199,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 clock: Clock::new(self.client_of(property)?.0),
             })
         });
-        // A client whose receivers are all down has no step.
+        // Omit the client if all of its receivers are down, because it could never take a step.
         clocks.client = client.filter(|it| !self.requests(state, *it).is_empty());
         clocks.stopwatch.waits = vec![Wait::default(); self.liveness.len()];
         clocks.stabilise(self.is_timed_from_start);
@@ -210,8 +214,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             .collect()
     }
 
-    /// The actions of a quiescent state after stabilisation. Each timeout is offered at its
-    /// earliest and at its latest time, and waits lead to the times between.
+    /// Lists the actions of a quiescent state after stabilisation. Each timeout is offered only at
+    /// its earliest and latest times. A run reaches the times in between through `Wait` actions.
     pub(super) fn timed_actions(
         &self,
         state: &State<A, H>,
@@ -295,7 +299,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(next)
     }
 
-    /// Whether a timer that is set within the first steps has a positive least duration.
+    /// Guesses whether the actors give their timers real durations. It searches the first few
+    /// states for a timer whose minimum duration is positive.
     pub(crate) fn sets_durations(&self) -> bool {
         const STATES_MAX: usize = 200;
         let probe = Self {
@@ -305,7 +310,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             tally: Arc::default(),
             ..self.clone()
         };
-        // A refused duration of zero is replaced by one tick.
+        // Compare with 1 instead of 0, because `Durations::span` rounds a zero up to one tick.
         let has_one = |state: &State<A, H>| {
             let mut timers = state.clocks.iter().flat_map(|it| it.timers.values());
             timers.any(|it| it.span.least > 1)

@@ -1,8 +1,8 @@
-//! Looks for a real run that shows a suspected property.
+//! Looks for a real run that confirms a result of the search by rounds.
 //!
-//! A *suspect* is a tuple or step of the search by rounds that may show a property. The starts that
-//! led to it are searched again, to compute each tuple's distance from the suspect. The ordinary
-//! search, with whole states and the real network, then expands the nearest states first.
+//! The search by rounds over-approximates, so each example or counterexample that it finds is only
+//! a *suspect*. This module repeats the searches that led to the suspect, and computes each state's
+//! distance from it. Those distances then guide the ordinary, exact search.
 
 use std::collections::VecDeque;
 
@@ -30,25 +30,28 @@ use crate::search::synchronous::Mask;
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
-/// The end of the path through one round.
+/// What the path through one round must reach.
 pub enum Target<'a> {
-    /// A start of the next round.
+    /// The state from which the search of the next round started.
     Start(&'a [Id]),
     Property(usize),
 }
 
-/// A tuple's distance from the suspect, its next step, and whether the step uses a pooled message.
+/// A state's distance from the suspected example or counterexample, and the next step towards it.
+/// The flag says whether that step delivers a message from another round.
 type Way = (u16, Option<(Step, bool)>);
 
-/// The paths to the suspect in each round, keyed by [`signature`]. The last round comes first.
+/// The paths to a suspected example or counterexample. Each round has a map keyed by [`signature`],
+/// and the last round comes first.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, Way>)>,
     farthest: u16,
 }
 
-/// Returns a key that is shared by `tuple`, the real tuples that `tuple` stands for in `round`, and
-/// all permutations of those tuples.
+/// Returns a lookup key that matches real states with their abstraction in `round`. The history and
+/// the local states of earlier rounds are replaced by their user-defined keys. The result is the
+/// same for every permutation of `tuple`.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -61,7 +64,7 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Adds the paths from a start to its target. Rounds must be added from last to first.
+    /// Runs the search `own`, and records its paths to `target`. Add the rounds from last to first.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,
@@ -110,7 +113,8 @@ impl Guide {
                     queue.push_back((id, self.farthest, None));
                 }
             }
-            // The first path may not be a real run, so the search continues for a while.
+            // Keep searching for a while after reaching the target, because the first path found
+            // may be spurious.
             if !queue.is_empty() {
                 expansions_max = expansions_max.min(2 * own.search.expanded + CHUNK);
             }
@@ -140,7 +144,8 @@ impl Guide {
         Ok(())
     }
 
-    /// Returns a real run that shows the property, or else describes where the search got stuck.
+    /// Runs the exact search along the recorded paths. Returns a real example or counterexample of
+    /// `property`, or else a description of where the search got stuck.
     pub fn follow(
         &self,
         worker: &mut Worker,

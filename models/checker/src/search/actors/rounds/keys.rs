@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// One thread's access to the hints. All clones give a key the same id.
+/// One thread's cache of the user's round and key functions. All clones agree on the ids of keys.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
@@ -54,7 +54,8 @@ impl Keys {
         })
     }
 
-    /// The key of a local state, of a history, or of a set of either.
+    /// Returns the key of a local state or a history. `id` may also be a set whose members share a
+    /// key.
     pub fn key(&mut self, cache: &Cache, part: Part, id: Id) -> Id {
         let (id, model) = (cache.first_member(id), &cache.model);
         *at(&mut self.keys[part as usize], id).get_or_insert_with(|| {

@@ -1,15 +1,18 @@
 //! Checks safety one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has
 //! the proof.
 //!
-//! * **Claim:** the search meets every reachable tuple, as a member of a tuple of sets. It may meet
-//!   others too, so a property counts as shown only once a real run shows it.
-//! * **Conditions:** no step lowers a round (`pool`), recording commutes across rounds
+//! * **Claim:** the search over-approximates the reachable combinations of local states and
+//!   histories. It therefore reports an example or a counterexample only once a real run confirms
+//!   it.
+//! * **Conditions:** no step lowers a round (`pool`), updates of the history commute across rounds
 //!   (`recording`), and permutations preserve rounds and keys (`keys`). Each is checked in the
 //!   module named.
 //!
-//! A *start* is a tuple of sets: for each actor and for the history, all values from earlier rounds
-//! that share one key. `start` searches from it with the `steps` of one round. The keys reached
-//! form the starts of the next round. `pass` drives the rounds, and `confirm` looks for real runs.
+//! A *start* is an abstract state in which a round begins. It has one set of values for each actor
+//! and one for the history. Each set holds all values from earlier rounds with the same
+//! user-defined key. The module `start` searches from there with the `steps` of one round. The keys
+//! reached form the starts of the next round. `pass` drives the rounds, and `confirm` looks for
+//! real runs.
 
 mod confirm;
 mod keys;
@@ -37,8 +40,9 @@ use worker::Worker;
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Searches with the messages of each tuple merged. If a suspect remains unconfirmed, searches
-/// again without merging.
+/// Searches by rounds, in up to two passes. The first pass is coarser: it merges states that differ
+/// only in their messages. If no real run confirms one of its results, a second pass runs without
+/// merging.
 pub fn search(
     cache: &Cache,
     (plan, hints): (&Plan, &RoundHints),

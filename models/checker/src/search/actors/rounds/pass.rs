@@ -1,4 +1,5 @@
-//! Searches the rounds in order, and repeats an earlier round if the pool enables a new step in it.
+//! Searches the rounds in order. A round is searched again if a message from a later round enables
+//! a new step in it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -26,12 +27,13 @@ use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 use crate::search::synchronous::{Mask, each};
 
-/// The most starts that the threads search before their results are collected.
+/// The threads search from at most this many start states before their results are collected.
 const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
-/// The most repetitions of a round. Beyond that, pooled messages probably multiply forever.
+/// The search gives up after repeating a round this many times, because later rounds are probably
+/// sending it new messages forever.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
@@ -81,7 +83,8 @@ impl Results {
     }
 }
 
-/// Distinct tuples, each with the index of the first start that led to it.
+/// A set of abstract states. For each one, `parents` has the index of the start state from which it
+/// was first reached.
 #[derive(Default)]
 struct Traced {
     tuples: Lists,
@@ -101,14 +104,14 @@ struct Layer {
     round: Round,
     pool: Vec<Vec<Id>>,
     starts: Traced,
-    /// The keys of the tuples found.
+    /// The states reached, reduced to their user-defined keys. The next round starts from these.
     ends: Traced,
 }
 
-/// The result of one start.
+/// The result of searching a round from one start state.
 struct Visit {
     suspected: Mask,
-    /// The keys of the tuples found, or `None` if the search stopped early.
+    /// The states reached, reduced to their user-defined keys. `None` if the search stopped early.
     ends: Option<Lists>,
     limit: Option<End>,
     progress: Progress,
@@ -125,9 +128,9 @@ pub struct Pass<'a> {
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
-    /// The properties that have had a suspect without a real run.
+    /// The properties with a suspected example or counterexample that no real run has confirmed.
     unconfirmed: Mask,
-    /// The number of suspects of each property in this round.
+    /// For each property, the number of suspected examples or counterexamples in this round.
     suspects: [usize; Mask::BITS as usize],
 }
 
@@ -258,7 +261,8 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Turns the keys of the previous round into starts, and keeps one start per orbit.
+    /// Builds the start states of `round` from the keys that the previous round reached. Each key
+    /// becomes the set of all earlier values with that key. Symmetric duplicates are removed.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -280,8 +284,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Searches one round, and returns any reason to stop the whole search. The starts' results are
-    /// collected in order, so they do not depend on the number of threads.
+    /// Searches one round from each of its start states. Returns `Some` if the whole search must
+    /// stop. Results are collected in order, so they do not depend on the number of threads.
     fn search_round(
         &mut self,
         workers: &mut [Worker],
@@ -335,8 +339,9 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Searches a batch of starts. A round with a bug can be huge, so the search of a start stops
-    /// at the first suspected violation, and the searches of all later starts stop too.
+    /// Searches from a batch of start states in parallel. A bug can make a round huge, so a search
+    /// stops at its first suspected violation. It then also cancels the later searches in the
+    /// batch.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -411,8 +416,8 @@ impl<'a> Pass<'a> {
             .absorb(cache, steps.recorder, steps.round, &effects);
     }
 
-    /// Looks for a real run through a start. Only the 1st, 2nd, 4th, 8th, ... suspects of a round
-    /// are tried.
+    /// Looks for a real run that confirms a suspected example or counterexample of `property`. To
+    /// limit the cost, only the 1st, 2nd, 4th, 8th, ... call for a property in each round searches.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

@@ -31,11 +31,12 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// The first round of each value, indexed by [`Part`]. The round of an initial value is `None`.
+    /// The earliest round that reached each local state or history, indexed by [`Part`]. An initial
+    /// value has `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One local state per orbit, and whether [`Self::close`] has seen that state.
     orbits: Vec<(Id, bool)>,
-    /// The rounds of each message at the last call of [`Self::close`], and now.
+    /// The rounds in which each message was sent: `[at the last call of close, at present]`.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -98,8 +99,11 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Tries the new pairs of a local state and an input. Returns the rounds that gain a step,
-    /// apart from the one just `searched`. `None` means that a limit has been reached.
+    /// Finds the rounds that still need a search, by applying each input to each local state.
+    /// Unchanged pairs from earlier calls are skipped.
+    ///
+    /// Returns the rounds that have a new step, except the round just `searched`. Returns `None` if
+    /// a resource limit was reached.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

@@ -1,7 +1,8 @@
 //! Checks that sorting a run's steps by round does not change the run's history.
 //!
-//! A record is *inert* if it changes no history that the search has met. The search guesses this
-//! from the initial history, and repeats a round if the guess was wrong.
+//! A *record* is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it changes no
+//! history that the search has met. The search guesses this from the initial history, and repeats a
+//! round if the guess was wrong.
 //!
 //! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`.
 //! The search meets the histories of both `A B` and `A e B`. It therefore suffices that `e`
@@ -23,17 +24,17 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// Checking this many pairs of a history and an effect takes a few seconds.
+/// The commutation check counts as quick (a few seconds) up to this many history-effect pairs.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// The records of a step, with leading and trailing inert records removed.
+/// The history updates that one step makes. No-op updates are trimmed from both ends.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each record counts as inert. All images of a record agree.
+    /// Whether each record is assumed to change no history. Permuted records have the same value.
     is_inert: HashMap<Record, bool>,
-    /// The first and the last round of each effect.
+    /// The earliest and the latest round in which each effect occurred.
     effects: HashMap<Effect, (Round, Round)>,
 }
 
@@ -89,7 +90,8 @@ impl Recorder {
         own
     }
 
-    /// Merges another thread's guesses (`other`) and the `effects` that the thread met in `round`.
+    /// Merges another thread's recorder into this one, and notes that `effects` occurred in
+    /// `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_inert.extend(other.is_inert);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
@@ -99,7 +101,8 @@ impl Recorder {
         }
     }
 
-    /// Tries each inert record on every history. Returns whether a guess was wrong.
+    /// Verifies that the records marked inert change no known history, and unmarks those that do.
+    /// Returns whether any record was unmarked.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_inert

@@ -1,4 +1,4 @@
-//! Searches one start of a round by subsumption.
+//! Searches one round from a single start state, using subsumption.
 
 use itertools::Itertools;
 
@@ -14,7 +14,8 @@ use crate::search::synchronous::Mask;
 
 pub struct StartSearch {
     pub search: Subsumption,
-    /// The properties that the tuples or steps found so far may show.
+    /// The properties for which this search has found a possibly spurious example or
+    /// counterexample.
     pub suspected: Mask,
     /// The last expanded state, and its steps with their targets.
     pub parent: Parent,
@@ -62,9 +63,11 @@ impl StartSearch {
         Ok(true)
     }
 
-    /// Fails if the boundary excludes the candidate. The search otherwise ignores the boundary,
-    /// because a sorted run can cross it even if the real run does not. Ignoring it only adds
-    /// states, but possibly infinitely many, so a sample of the candidates is checked here.
+    /// Fails if the last proposed state is outside the model's boundary.
+    ///
+    /// This search cannot prune at the boundary: it reorders steps by round, and the reordered run
+    /// may leave the boundary although the real run stays inside. Not pruning is sound, but may not
+    /// terminate. The caller therefore tests a sample of the states, and gives up on a failure.
     fn check_boundary(
         &self,
         steps: &mut RoundSteps<'_>,

@@ -16,7 +16,8 @@ use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
 /// The steps of one round. An actor that has not entered the round is represented by a set of local
-/// states, and can take the steps of any member. A pooled message can always be delivered.
+/// states, and can take the steps of any member. A message from another round can always be
+/// delivered.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,

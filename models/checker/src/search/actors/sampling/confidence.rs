@@ -3,10 +3,10 @@
 /// The significance level of each of the two one-sided tests.
 const ERROR: f64 = 0.05;
 
-/// The probability that at most `count` of `runs` are late, if each is late with probability
-/// `chance`.
+/// The binomial CDF: the probability that at most `count` out of `runs` runs are late, if each run
+/// is late with probability `chance`.
 fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
-    // The terms are logarithms, because the first ones underflow in a large sample.
+    // Compute each term in log space, because the first terms underflow in a large sample.
     let terms = (0..=count).scan(runs as f64 * (-chance).ln_1p(), |term, late| {
         let ratio = (runs - late) as f64 / (late + 1) as f64 * chance / (1.0 - chance);
         Some(std::mem::replace(term, *term + ratio.ln()).exp())
@@ -14,8 +14,8 @@ fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
     terms.sum()
 }
 
-/// Whether `percent` of all runs are timely, given a sample. `None` if the sample is too small to
-/// tell.
+/// Tests whether at least `percent` of all runs are on time, given that `late` out of `runs`
+/// sampled runs were late. Returns `None` if the sample is inconclusive.
 pub fn meets(percent: f64, late: usize, runs: usize) -> Option<bool> {
     let chance = 1.0 - percent / 100.0;
     if at_most(late, runs, chance) <= ERROR {

@@ -12,7 +12,8 @@ use crate::search::monitor::Monitor;
 
 /// The number of steps between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
-/// One run in this many continues to the horizon. The others end once the goal has held a while.
+/// One run in this many continues to the time limit (`horizon`). The other runs end once the goal
+/// has held for a while.
 const WHOLE_EVERY: u64 = 20;
 
 /// A liveness property.
@@ -29,9 +30,9 @@ pub struct Target {
 
 /// A state of a recorded run, and the step that led to it.
 pub struct Moment {
-    /// `None` during the walk with faults.
+    /// The simulated time, or `None` during the untimed random walk that injects faults.
     pub time: Option<Duration>,
-    /// `None` in the initial state, and at the end of the walk with faults.
+    /// The step to this state. `None` for the initial state and for the state where timing begins.
     pub action: Option<Box<dyn Debug>>,
     pub state: Box<dyn Debug>,
     /// Each pending timer with its actor and its expiry.
@@ -45,13 +46,13 @@ pub struct Course {
     /// The number of states, including the initial one.
     pub states: usize,
     pub longest_timer: Duration,
-    /// The actor whose timeout was the last step.
+    /// If the last step was a timeout, the actor whose timer fired.
     pub woken: Option<Id>,
     /// Whether time stands still, or messages multiply without end.
     pub is_flooded: bool,
-    /// Whether the goal became false again after most runs would have ended.
+    /// Whether the goal became false again after holding long enough for a run to end early.
     pub has_relapsed: bool,
-    /// The index of each property shown so far, and the run's length in states when it was shown.
+    /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub shown: Vec<(usize, usize)>,
     /// The states whose numbers are in `Trial::recorded`.
     pub moments: Vec<Moment>,
@@ -76,7 +77,7 @@ pub struct Trial<'a> {
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// Whether the run goes on to the horizon, whatever its seed.
+    /// Forces the run to continue to the time limit (`horizon`). Otherwise only some seeds do.
     pub is_whole: bool,
     /// Whether each state or step property still has to be evaluated.
     pub is_open: Vec<bool>,
@@ -97,7 +98,7 @@ pub trait Sampler: Sync {
 pub struct Wait {
     /// [`Duration::MAX`] if the run is stuck.
     pub time: Duration,
-    /// The numbers of the states to print for this wait.
+    /// The positions in the run of the states that the report prints.
     pub states: std::ops::Range<usize>,
 }
 
@@ -139,9 +140,12 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Reaches the goal, crashes a tolerated set of actors, and measures the recovery. A client
-    /// stands for new work, so it starts at the crash. Before the crash, a property with a client
-    /// waits for the goals of the properties without a client, if there are any.
+    /// Runs until the goal is reached, crashes a tolerated set of actors, and measures the
+    /// recovery.
+    ///
+    /// If the property has a client, the client starts only at the crash, so that its requests are
+    /// new work. The warm-up then waits for the goals of the properties without a client. If there
+    /// are none, the client runs from the beginning.
     fn fail_over(
         &self,
         world: &mut dyn World,
@@ -194,9 +198,11 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until the goals have held for a tenth of the horizon or the longest timer so far,
-    /// whichever is longer. The wait ends when the goals last became true. With a trigger, the
-    /// longest single wait is returned.
+    /// Runs until the goals have held for a while: a tenth of the horizon or the longest timer so
+    /// far, whichever is longer.
+    ///
+    /// Returns the time until the goals became true for the last time. With `has_trigger`, returns
+    /// the longest time from a trigger to its goal instead.
     fn settle(
         &self,
         world: &mut dyn World,

@@ -1,5 +1,6 @@
-//! Steps the actors in the order of their sampled times. One state is updated in place, which is
-//! several times as fast as `ActorModel::next_state`. That function confirms each reported step.
+//! Simulates one run, taking events in the order of their sampled times. The state is updated in
+//! place, which is several times as fast as `ActorModel::next_state`. Steps that appear in a report
+//! are checked against `next_state`.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -20,9 +21,10 @@ use crate::search::actors::model::types::{Action, CheckableActor, History, Host}
 use crate::search::actors::model::{PartialSynchrony, PhasedAction, State};
 use crate::search::simulate::choose;
 
-/// The most steps of the walk with faults.
+/// The maximum length of the random walk that injects faults before timing begins.
 const WALK_MAX: usize = 60;
-/// A run is stuck if its steps at one instant, or its pending events, exceed this number.
+/// A run counts as stuck if it takes more than this many steps without time passing, or if more
+/// than this many events are queued.
 const FLOOD: usize = 10_000;
 
 /// The order of simultaneous events, as in the exhaustive search. A random number breaks ties.
@@ -54,12 +56,13 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The state is never marked stable, so all properties apply. Its network is filled on demand.
+    /// The current state. It is never marked stable, because that would switch off some safety
+    /// properties. Messages live in `queue`, and are copied to its network only when needed.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,
     timers: BTreeMap<(Id, A::Timer), (Slot, Span)>,
-    /// The last delivery on each link.
+    /// The queue position of the last message sent on each link, used to keep ordered links FIFO.
     links: BTreeMap<(Id, Id), Slot>,
     /// Whether each liveness property is waiting for its goal.
     is_waiting: Vec<bool>,

@@ -1,4 +1,5 @@
-//! Stores the configurations after stabilisation, and caches the steps of their actors.
+//! Stores the *configurations* after stabilisation, and caches the actors' steps. A configuration
+//! consists of the local states, the history and the set of actors that stay down.
 
 use foldhash::HashMap;
 use smallvec::SmallVec;
@@ -19,19 +20,21 @@ pub const IN_FLIGHT_MAX: usize = 256;
 /// The number of states between two checks of the limits.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The position of the word in a configuration that holds the index of its [`Down`].
+/// The position at which a configuration stores the index of its [`Down`]. It reuses the
+/// `LAST_DELIVERED` entry, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
 
-/// The id of a *configuration*: a tuple, and the actors that stay down. If safety is not checked,
-/// the history is always the initial one, and the local state of a down actor is `NONE`.
+/// The id of a *configuration*: the local states, the history, and the actors that stay down. If
+/// safety is not checked, the history is always the initial one, and the local state of a down
+/// actor is `NONE`.
 pub type Configuration = u32;
 
 /// The safety properties that are checked after stabilisation.
 #[derive(Clone, Copy)]
 pub struct Safety {
-    /// The properties that have no witness yet.
+    /// The properties that have no example or counterexample yet.
     pub open: Mask,
     /// Whether any property can read which actors are down.
     pub sees_crashes: bool,
@@ -52,7 +55,8 @@ pub struct Step {
 /// What the search needs to know about an envelope.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// The order of discovery in this search, from 1. Unlike ids, ranks do not depend on threads.
+    /// The envelope's position in order of discovery, from 1. Envelopes are sorted by rank, because
+    /// their ids depend on thread timing.
     pub rank: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -62,10 +66,10 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
-    /// The number of words in a configuration.
+    /// The length of a configuration, in ids.
     pub width: usize,
     pub all: Lists,
-    /// The goals of each configuration. Empty if safety is checked.
+    /// The status of the liveness properties in each configuration. Empty in a safety search.
     goals: Vec<Goals>,
     /// The unscoped properties that each configuration violates.
     shown: HashMap<Configuration, Mask>,
@@ -74,7 +78,8 @@ pub struct Configurations {
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// For each actor and class, the local state that represents the class while the actor is down.
+    /// The stand-in state of a crashed actor, keyed by actor and class. No property can tell the
+    /// local states of a class apart, so one of them represents all.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
@@ -85,7 +90,7 @@ pub struct Configurations {
     /// The route of each envelope, indexed by its id.
     routes: Vec<Route>,
     envelopes: u32,
-    /// The *leads to* properties whose trigger a step has made false before the goal was true.
+    /// The leads-to properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
 }
 
@@ -142,7 +147,7 @@ impl Configurations {
             .unwrap_or_default()
     }
 
-    /// The safety properties that have no witness yet.
+    /// The safety properties that have no example or counterexample yet.
     #[inline]
     pub fn open(&self) -> Mask {
         self.safety.map_or(0, |it| it.open)
@@ -152,8 +157,10 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// Returns the open state properties that a configuration violates. Its predecessor `before`
-    /// must violate none. `before` is empty if there is no predecessor.
+    /// Returns the undecided state properties that the configuration `words` violates.
+    ///
+    /// The check is incremental, so the predecessor `before` must not violate any of them. Pass an
+    /// empty `before` if there is no predecessor.
     #[inline]
     pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -251,7 +258,7 @@ impl Configurations {
         self.intern(&words)
     }
 
-    /// Returns the canonical image of `of`, and the permutations that map `of` to that image.
+    /// Returns the canonical form of a configuration, and the permutations that produce that form.
     pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
         let (words, mut least) = (self.all.get(of), self.cache.group.all().collect());
         let own = &self.downs[words[DOWN] as usize].actors;
@@ -290,7 +297,8 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // No message is in flight at a timeout, so a message need not stay spent across timeouts.
+        // Record the step, to verify later that spent messages stay spent across it. Timeouts are
+        // exempt, because they fire only when no message is in flight.
         if let Some(spent) = self
             .spent
             .as_mut()
@@ -315,8 +323,8 @@ impl Configurations {
         })
     }
 
-    /// Removes the messages that are spent after an actor's step. `old` is the range of the
-    /// messages in `words` that were in flight before the step.
+    /// After a step of `actor`, removes the messages that their receivers will ignore forever.
+    /// `words[old]` holds the messages that were already in flight before the step.
     #[inline]
     pub fn forget_spent(&mut self, words: &mut Vec<Id>, old: std::ops::Range<usize>, actor: usize) {
         let Some(spent) = &mut self.spent else { return };

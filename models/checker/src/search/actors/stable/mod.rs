@@ -1,10 +1,10 @@
 //! Runs the second phase, which searches the runs after stabilisation.
 //!
-//! * **Claim:** the runs from each reachable tuple with an empty network, and with each tolerated
-//!   set of actors down, decide liveness for all runs that stabilise.
-//! * **Condition:** the messages in flight at stabilisation drain into such a tuple: no bound
-//!   disables a delivery or a random choice, and deliveries end. The trigger of a *leads to* stays
-//!   true until its goal is true.
+//! * **Claim:** to decide liveness, it suffices to start with an empty network from each reachable
+//!   *tuple* (local states and history), once for each tolerated set of crashed actors.
+//! * **Condition:** delivering the messages in flight at stabilisation leads to such a tuple. This
+//!   holds if no bound disables a delivery or a random choice, and deliveries end. The trigger of a
+//!   *leads to* stays true until its goal is true.
 //! * **Check:** `asynchronous::conditions` checks the draining, and `asynchronous::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
@@ -39,7 +39,7 @@ use turns::Turns;
 /// A check uses one thread until it has run this long, because threads do not pay off earlier.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
-/// The parts of a search that `timed` and `turns` do not own.
+/// The state that `timed` and `turns` borrow while they search.
 pub struct Context<'a> {
     configurations: &'a mut Configurations,
     monitor: &'a Monitor<'a>,
@@ -91,7 +91,7 @@ impl Search {
         }
     }
 
-    /// The start of the run that violates the property with this index, if one was found.
+    /// If a violation of property `index` was found, returns the point at which its run stabilises.
     fn witness(&self, (index, method): (usize, Method)) -> Option<Origin> {
         match &self.timers {
             _ if !self.decides(method) => None,
@@ -166,9 +166,10 @@ impl Searches {
         self.0.is_empty()
     }
 
-    /// Judges the runs that stabilise in these tuples with an empty network.
+    /// Searches the runs after stabilisation from each of `tuples`, starting with an empty network.
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
-        // A livelock can give the searches for safety endless work.
+        // Set when a liveness search finds a violation that ends the check. The safety searches
+        // then stop too, because a livelock could keep them busy forever.
         let has_livelock = AtomicBool::new(false);
         let visit = |search: &mut Search| {
             let is_abandoned = search.configurations.safety.and(Some(&has_livelock));
@@ -275,8 +276,8 @@ impl Searches {
         })
     }
 
-    /// The finding for the property with this index. `is_complete` says that all starts were
-    /// visited.
+    /// Combines the results of all searches for one property. `is_complete` says that they have
+    /// started from every state in which the system can stabilise.
     pub fn finding(
         &mut self,
         monitor: &Monitor<'_>,
@@ -308,7 +309,8 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // After the sort, the first search has the worst case.
+                // Only the first search needs to build its worst run, because the sort has put the
+                // search with the longest wait first.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

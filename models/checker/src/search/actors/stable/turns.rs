@@ -1,5 +1,5 @@
-//! Searches the runs after stabilisation when the timers take turns. The search takes the steps of
-//! [`PartialSynchrony`](crate::PartialSynchrony), without the history.
+//! Searches the runs after stabilisation when timers have no durations and fire in rounds. The
+//! search takes the steps of [`PartialSynchrony`](crate::PartialSynchrony), without the history.
 
 use super::Context;
 use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, Words};
@@ -19,7 +19,7 @@ pub struct Turns {
     /// sorted envelopes in flight.
     states: Lists,
     pub search: SynchronousSearch,
-    /// The origin of each property's violation, if one was found.
+    /// For each violated property, the point at which its counterexample stabilises.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,

@@ -14,13 +14,13 @@ use crate::search::actors::model::{DELIVERIES_END, PartialSynchrony};
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
 const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
 
-/// The result of a search from tuples.
+/// The result of a reduced or timed search.
 pub struct Reduced<M: stateright::Model> {
     pub exploration: Exploration<M>,
     pub facts: Facts,
 }
 
-/// The result of an exhaustive search without states or properties.
+/// Returns an empty `Exploration` that is marked as exhausted, for callers to fill in.
 pub fn blank<M: stateright::Model>() -> Exploration<M> {
     Exploration {
         progress: Progress::default(),
@@ -29,7 +29,7 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
         steps: 0,
         classes: 0,
         memory: Memory::default(),
-        // Only the states within exchanges are compared by fingerprints.
+        // The key width of `timed::memo`, the only place that compares states by fingerprint.
         fingerprint_bits: 96,
         panic: None,
     }
@@ -38,7 +38,7 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
 /// The results of a search that an [`Exploration`] has no fields for.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
-    /// The number of tuples found, or `None` after the full search.
+    /// The number of distinct states when messages are ignored. `None` after the full search.
     pub tuples: Option<usize>,
     /// How the search has used interchangeable actors, or why it has not.
     pub symmetry: Option<String>,
@@ -55,7 +55,7 @@ pub struct Facts {
 pub struct Refusal {
     pub name: &'static str,
     pub why: String,
-    /// Whether the cause is a condition of the search from tuples.
+    /// Whether only the reduced search has this limitation, so that `--search full` would avoid it.
     pub is_of_tuples: bool,
 }
 
@@ -64,7 +64,7 @@ pub struct Refusal {
 pub struct Measured {
     pub name: &'static str,
     pub has_trigger: bool,
-    /// `None` if the wait is unbounded, or if the timers take turns.
+    /// `None` if the wait is unbounded, or if timers have no durations.
     pub time: Option<Duration>,
 }
 
@@ -72,8 +72,8 @@ pub struct Measured {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub measured: Measured,
-    /// The largest number of timeouts while the goal is due. `Some(None)` means that the number is
-    /// unbounded, and `None` means that the timers have durations.
+    /// The largest number of timeouts during a wait for the goal. `Some(None)` means that the
+    /// number is unbounded, and `None` means that the timers have durations.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
     /// The retry interval of the property's client.
@@ -98,8 +98,8 @@ pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
     pub facts: Facts,
 }
 
-/// Truncates a run after the first step that violates a step property. A restart is replayed as two
-/// steps, so that step may not be the last.
+/// Truncates a run after the first step that violates a step property. The violation need not be
+/// the last step, because the replay splits a restart into a crash and a recovery.
 fn first_witness<M: stateright::Model>(
     model: &M,
     property: &Property<M>,
@@ -155,7 +155,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         Ok(verdict)
     }
 
-    /// Whether the full search would find no step for a step property.
+    /// Whether a step property holds vacuously, because the model has no step to check.
     fn has_no_step(&self, property: &Property<PartialSynchrony<A, C, H>>) -> bool {
         use stateright::Model;
         let is_timed = self.parts.0.durations.is_some();
@@ -189,7 +189,9 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // If the network loses nothing, a start with an empty network may be unreachable.
+        // The reduced search assumes an empty network at stabilisation, which a lossless network
+        // may never reach. In that case, accept a worst-case time only if a replayed run confirms
+        // it.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

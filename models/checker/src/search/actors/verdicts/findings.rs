@@ -11,10 +11,11 @@ pub const GROWS: &str = "After stabilisation, this run keeps reaching new states
 /// time that passes before it.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// A state before stabilisation, and the index of a way in which it stabilises.
+/// The point at which a run stabilises: the number of its last unstable state, and an index. The
+/// index selects the set of down actors or, in the full search, the stabilising action.
 pub type Origin = (Number, usize);
 
-/// A run on ids.
+/// A run as a list of interned events, which `replay` turns into a run of the model.
 #[derive(Clone)]
 pub struct Script {
     pub prefix: Vec<Event>,
@@ -50,9 +51,10 @@ pub enum Finding<R> {
     Unknown,
     /// A run to an example or a counterexample.
     Witness(R),
-    /// No witness was found. Holds the worst case of a liveness property whose goal is ever due.
+    /// No example or counterexample was found. A liveness property also carries its worst case,
+    /// unless no run had to wait for the goal.
     Absent(Option<Within<R>>),
-    /// A condition of the search from tuples fails.
+    /// The property is undecided, because a soundness condition of the reduced search fails.
     Refused(String),
     /// The property is undecided for the given reason, which the run may illustrate.
     Open(String, Option<R>),
@@ -63,7 +65,7 @@ pub enum Finding<R> {
 pub enum Within<R> {
     /// A number of timeouts, or `u16::MAX` if the wait is unbounded.
     Timeouts(u16),
-    /// A number of ticks, or `None` if the wait is unbounded, and a run that takes that long.
+    /// The wait in ticks (`None` if unbounded), and a run that waits that long, if one was built.
     Ticks(Option<u64>, Option<R>),
 }
 

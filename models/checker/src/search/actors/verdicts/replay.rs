@@ -25,8 +25,8 @@ fn take<A: CheckableActor, C, H: History>(
     Some(())
 }
 
-/// Stabilises with an empty network. If the network loses nothing, its messages are delivered, and
-/// the rest of the run shows whether that matters.
+/// Crashes the `down` actors, stabilises, and empties the network. A lossy network drops its
+/// messages. A lossless network must deliver them, which may make the rest of the replay fail.
 fn stabilise<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -80,7 +80,8 @@ fn take_timed<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Finds a message in an exchange that is declared spent and is ignored by its receiver.
+/// Finds a deliverable message that the timed search would have discarded: it is declared spent,
+/// and its receiver ignores it.
 fn spent<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,
@@ -118,7 +119,8 @@ fn follow<A: CheckableActor, C, H: History>(
                 None => take(model, run, PhasedAction::Actors(action))?,
             }
         }
-        // The search with durations has forgotten the spent messages.
+        // The timed search discards spent messages, but the model still has them in flight. Deliver
+        // them here, which affects no actor.
         while let Some(Envelope { src, dst, msg }) = spent(model, run.last()) {
             take(
                 model,
@@ -138,12 +140,15 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // The cycle may close only in a later lap, because the first lap can meet another property's
-    // obligation or change the kind of network.
+    // Replay the cycle up to three times, until it returns to its first state. The first lap may
+    // change state that the search ignores: another property's pending trigger, or the kind of
+    // network.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // Fairness ignores a self-loop, and would demand another timeout. A wait splits the loop.
+        // A cycle of one timeout is a self-loop, which the fairness check treats as stuttering. If
+        // another timeout is enabled, the run would look unfair. Split the loop with a one-tick
+        // wait.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };

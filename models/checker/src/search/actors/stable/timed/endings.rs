@@ -6,18 +6,19 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// How many exchanges a report shows if a run never repeats a state. `SHOWN_STEPS` is how many
-/// steps it shows if a single exchange never repeats a state.
+/// Limits on how much of an endless, non-repeating run a report prints. `SHOWN_SEGMENTS` counts
+/// timeouts with their deliveries. `SHOWN_STEPS` applies if the deliveries themselves never end.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// The *novelty* of a run measures the configurations that it is the first to reach. Each such
-/// configuration adds 1 up to this limit, given as `[liveness, safety]`. The limit for safety is
-/// lower, because the history may grow with each configuration.
+/// The search detects an infinite state space by a run's *novelty*, a score for the new
+/// configurations on the run. Each one scores 1 until the novelty exceeds this limit, given as
+/// `[liveness, safety]`. The safety limit is lower, because the history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
-/// Beyond `COUNTED_MAX`, a configuration adds its size in bytes plus this overhead.
+/// Once a run's score exceeds `COUNTED_MAX`, a new configuration scores its size in bytes plus
+/// this.
 const OVERHEAD: usize = 256;
-/// With the default memory limit, the search gives up at this novelty.
+/// The search gives up on a run whose score exceeds this value, scaled by the memory limit.
 const NOVELTY_MAX: usize = 8 << 20;
 
 /// The steps after stabilisation, and the index at which the cycle begins, if there is one.
@@ -36,7 +37,7 @@ pub enum Ending {
     Unsafe(Steps, Mask),
     /// One of the endings above occurred in a reduced graph, from which no run can be rebuilt.
     Unshown,
-    /// The run that was to be shown has too many timeouts.
+    /// The run to report has too many timeouts to be rebuilt.
     TooLong,
     Limit,
 }
@@ -80,8 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Adds the configuration of a node to the novelty of its run. Zones are finite, so only new
-    /// configurations can make a run endless.
+    /// Adds the newly discovered configuration of `node` to `novelty`, the run's score for new
+    /// configurations. Fails if the score suggests an infinite state space. New zones do not count,
+    /// because there are only finitely many.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

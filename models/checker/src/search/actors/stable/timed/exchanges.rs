@@ -6,15 +6,16 @@
 //! * **Claim:** exploring only one actor's enabled steps reaches every final state of the exchange.
 //!   Steps of different actors commute, so every run can be reordered to begin with one of these
 //!   steps: they are a *persistent set* (Godefroid, 1996).
-//! * **Condition:** no run of the other actors sends this actor a message that it could receive
-//!   first. On an ordered link, a new message waits behind the current one, so an actor with only
-//!   one sender receives its messages at once.
+//! * **Condition:** the other actors cannot send this actor a message that overtakes those steps.
+//!   On an ordered link, a new message queues behind the current one, so an actor with a single
+//!   sender meets the condition.
 //! * **Check:** `Exchanges::merge` inspects the links used by all runs after the actor's first
 //!   step. Those runs include every run of the other actors alone.
 //!
 //! The skipped orders have the same final states, but different intermediate states. The reduction
-//! therefore applies only after the goal has been false in this exchange, and never to a *leads to*
-//! or to invariants.
+//! therefore applies only to an eventually-always goal that has already been false in this
+//! exchange, where intermediate states no longer matter. It never applies to leads-to properties or
+//! invariants.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -34,12 +35,13 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::synchronous::{Mask, each};
 
-/// The id of a stored state: the first state of an exchange, or an *end* (a final, quiescent
-/// state).
+/// The id of a stored state. Only an exchange's first state and its *ends* (final, quiescent
+/// states) are stored.
 pub type State = u32;
 
-/// Offsets in a state, counted from the end of its configuration. The envelopes begin at `NETWORK`,
-/// sorted by link if links are ordered, and otherwise by rank.
+/// The layout of a state after its configuration: the packed `Watch`, the id of the list of timers
+/// set so far, and then the envelopes. Envelopes are sorted by link if links are ordered, and
+/// otherwise by `Route::rank`.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -50,11 +52,12 @@ const CYCLE_DEPTH_MIN: usize = 128;
 /// The id that stands for the client's timer in a list of timeouts.
 pub const CLIENT: Id = NONE;
 
-/// Why the ends of an exchange are unknown.
+/// Why the search of an exchange stopped before finding all final states.
 pub enum Unfinished {
     /// The time or the memory is used up, the user has interrupted, or a duration is unusable.
     Limit,
-    /// The steps enter a cycle at the given index. With `None`, they keep reaching new states.
+    /// The deliveries never end. The index says where the steps enter a cycle, and is `None` if
+    /// they keep reaching new states.
     Endless(Vec<TimedEvent>, Option<usize>),
     /// The steps violate the state or step properties in the mask.
     Unsafe(Vec<TimedEvent>, Mask),
@@ -75,7 +78,8 @@ impl Unfinished {
     }
 }
 
-/// A set of links. Links may share a bit, which only prevents reductions.
+/// A bit set of links. Two links may map to the same bit. Such a collision is safe, because it can
+/// only prevent a partial-order reduction.
 type Links = u64;
 
 fn link(actors: usize, sender: usize, receiver: usize) -> Links {
@@ -85,9 +89,10 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
 /// The result of the runs from a state within an exchange.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which any of the runs sends. Zero in a safety search, which is not reduced.
+    /// The links on which any of the runs sends a message. Only the partial-order reduction needs
+    /// them, so a safety search leaves this zero.
     links: Links,
-    /// The ends of the runs, as an index into `Exchanges::ends`, or `NONE` if no end is known yet.
+    /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
     ends: u32,
 }
 
@@ -95,7 +100,7 @@ struct Summary {
 struct Frame {
     state: Fingerprint,
     result: Summary,
-    /// The index of the summary of the most recently searched successor.
+    /// The summary of the last successor searched, as an index into `summaries`.
     last: u32,
     /// The offsets at which this frame's data begin in the `words` and `events` stacks.
     words: usize,
@@ -106,9 +111,9 @@ struct Frame {
 
 #[derive(Default)]
 pub struct Exchanges {
-    /// The stored states. Each holds the id of its configuration in place of the full words.
+    /// The stored states. To save memory, each refers to its configuration by id.
     kept: Lists,
-    /// Sorted lists of ends.
+    /// Interned, sorted lists of final states.
     pub ends: Lists,
     /// Maps the fingerprint of a state to the index of its summary.
     memo: Memo,
@@ -121,7 +126,7 @@ pub struct Exchanges {
     events: Vec<Event>,
     /// Whether a known run is being rebuilt. Limits do not apply during the rebuild.
     pub is_replaying: bool,
-    /// The properties whose goal was due in any state.
+    /// The properties that have had to wait for their goal in some state.
     pub due: Mask,
 }
 
@@ -129,8 +134,8 @@ fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
     all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
 }
 
-/// Appends the events that a state enables. The actors that are likely to allow the reduction come
-/// first.
+/// Appends the events that a state enables. Actors whose events probably form a persistent set come
+/// first, so that the partial-order reduction can skip the rest.
 #[inline]
 fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
     let (first, network) = (events.len(), &words[all.width + NETWORK..]);
@@ -160,7 +165,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
         }
     }
     if events.len() > first + 1 && may_reduce(all, words) {
-        // Each actor has a counter of 4 bits. An overflow only changes the order.
+        // Count the events from and to each actor, in 4 bits per actor. An overflow is harmless,
+        // because the counts only guide the order of the search.
         let shift = |actor: usize| actor % 16 * 4;
         let sender = |it: &Event| {
             if let Input::Deliver(id) = it.1 {
@@ -174,7 +180,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // Try the receivers of a broadcast first, because they rarely have another sender.
+        // Try the receivers of a broadcast first. They rarely hear from a second sender, so their
+        // deliveries usually form a persistent set.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -206,7 +213,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Updates a property's watch for a configuration, and records whether its goal is due.
+    /// Returns the status of the watched property after entering `configuration`. Adds the property
+    /// to `self.due` if it is waiting for its goal.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -220,7 +228,7 @@ impl Exchanges {
         watch
     }
 
-    /// The words of the first state of an exchange.
+    /// Encodes the first state of an exchange. `set` lists the timers that count as just set.
     pub fn begin(
         &mut self,
         all: &mut Configurations,
@@ -247,7 +255,8 @@ impl Exchanges {
     }
 
     /// Applies `event` to the state in `words`. Returns the links on which the step sends, and the
-    /// open step properties that the step violates. A client's envelope is not in flight.
+    /// undecided step properties that it violates. A client's request is delivered directly,
+    /// without ever being in the network.
     #[inline]
     fn step(
         &mut self,
@@ -423,7 +432,7 @@ impl Exchanges {
         Ok(self.summaries[result.expect("the root is finished") as usize].ends)
     }
 
-    /// The list of the ends of all runs from a state.
+    /// Returns the final states of all runs from the state `words`, as an index into `self.ends`.
     fn ends_of(&mut self, context: &mut Context<'_>, words: Vec<Id>) -> Result<u32, Unfinished> {
         self.memo.recent = 0;
         self.search(context, words).inspect_err(|_| {
@@ -433,8 +442,9 @@ impl Exchanges {
         })
     }
 
-    /// Returns the list of ends after `causes`, which are a timeout or a client's requests. The
-    /// causes occur in any order, and each starts its own exchange.
+    /// Returns the quiescent states that can follow `causes`, as an index into `self.ends`.
+    /// `causes` is either one timeout or a client's requests. Requests arrive in any order, and the
+    /// network drains after each one.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_>,
@@ -460,8 +470,11 @@ impl Exchanges {
         }
     }
 
-    /// Explores every order of the `unused` causes from an end. A cause that has no effect in some
-    /// state may be consumed there, so a cause stays `needed` only while it always has an effect.
+    /// Explores every order of the `unused` causes from a quiescent state, collecting states in
+    /// `seen`.
+    ///
+    /// `needed` holds the causes that must still be applied before the sequence may end. A cause
+    /// leaves `needed` once some state ignores it, because it could have arrived there.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -502,7 +515,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Returns the steps to `end`, a result of [`Self::ends_after`]. Each cause has a delay of 0.
+    /// Rebuilds the steps from `from` to `end`, which must be a result of [`Self::ends_after`]. The
+    /// steps for `causes` get a delay of 0.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

@@ -1,5 +1,5 @@
 //! Builds the graph of one property's runs. Its nodes are quiescent configurations with zones, and
-//! its edges are timeouts with their exchanges.
+//! its edges are timeouts, each with its *exchange* (the deliveries that follow it).
 //!
 //! # Free timers
 //!
@@ -37,12 +37,14 @@ use crate::search::synchronous::tarjan::Target;
 #[derive(Clone, Copy, Debug)]
 pub struct Edge {
     pub to: Node,
-    /// The index of the timer that fires, or `NONE` for the exchange at stabilisation.
+    /// The index of the timer that fires. `NONE` if the edge only delivers the messages that were
+    /// in flight at stabilisation.
     timer: u32,
     end: State,
-    /// Whether the goal is due at the time of this edge, before or during its exchange.
+    /// Whether the property awaits its goal at the timeout, or during the deliveries that follow.
     pub is_due: bool,
-    /// Whether the current wait can continue after this edge. Always true for *eventually always*.
+    /// Whether a wait for the goal carries over to the target node. Always true for an
+    /// eventually-always property.
     pub continues: bool,
 }
 
@@ -57,25 +59,27 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
-    /// The cached list of ends of the exchange for each configuration, timeout and watch.
+    /// Caches the quiescent states that can follow a timeout, as an index into `exchanges.ends`.
+    /// The key is the configuration, the timeout and the packed `Watch`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
-    /// The cached image of a zone, keyed by zone, permutation and the permuted configuration's
-    /// shape.
+    /// Caches permuted zones. The key is the zone, the permutation and the id of the new `Shape`.
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// A node consists of a configuration, a zone, and whether an obligation is open. A node for the
-/// moment of stabilisation holds only the first state of its exchange.
+/// The zone graph of one property. An ordinary node holds a configuration, a zone, and whether a
+/// trigger awaits its goal. A start node holds only the state at stabilisation, including the
+/// messages in flight.
 pub struct Graph {
     pub goal: Goal,
-    /// Whether free timers are omitted and nodes are canonical. If so, paths are not real runs.
+    /// Whether the graph is reduced, in which case its paths are not real runs. A reduced graph
+    /// uses symmetry, and omits timers that have done nothing but restart themselves.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// The id of each configuration's shape.
+    /// Caches each configuration's pending timers, as the id of a `Shape`.
     shapes: Vec<Option<u32>>,
 }
 
@@ -109,12 +113,13 @@ impl Graph {
         node
     }
 
-    /// A node without a parent or an obligation.
+    /// Interns a node that has no parent, and in which no trigger awaits its goal.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Returns a node's configuration, zone and obligation, or the state of a stabilisation node.
+    /// Decodes a node into its configuration, its zone, and whether a trigger awaits its goal. A
+    /// start node has none of these, and gives `Err` with the state at stabilisation.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -145,7 +150,7 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// The node in which a configuration stabilises with these envelopes in flight.
+    /// Returns the start node for stabilising in `configuration` with `network` in flight.
     pub fn start(&mut self, configuration: Configuration, network: &[Id], is_open: bool) -> Node {
         let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[0]);
         let exchanges = &mut self.shared.exchanges;
@@ -173,12 +178,13 @@ impl<'b> Walker<'_, 'b> {
             .intern(&[exchanges.keep(self.context.configurations, &words)], NONE)
     }
 
-    /// The ticks from the latest time of entering a node to the latest time of leaving it.
+    /// The ticks that `node` adds to the worst case: its latest exit time minus its latest entry
+    /// time.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
 
-    /// Whether the goal is due while time passes in a node.
+    /// Whether the property is waiting for its goal while time passes in `node`.
     pub fn is_due(&self, node: Node) -> bool {
         let (all, goal) = (&self.context.configurations, &self.graph.goal);
         (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
@@ -207,8 +213,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// The first state and the causes of the exchange after a timeout. If the timer is not due, it
-    /// restarts and has no other effect.
+    /// Prepares the expiry of timer `id`. Returns the encoded state and the events to apply to it:
+    /// the timeout, or the client's requests. A timer that is not due only restarts, with no
+    /// events.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -247,7 +254,8 @@ impl<'b> Walker<'_, 'b> {
             self.shared
                 .exchanges
                 .watched(self.context.configurations, configuration, watch);
-        // Each property has its own client.
+        // All clients use the timer id `CLIENT`, but each property has a different client. Subtract
+        // the property's index to keep their cache keys apart.
         let key = (
             configuration,
             id - Id::from(id == CLIENT) * watch.property as Id,
@@ -267,7 +275,7 @@ impl<'b> Walker<'_, 'b> {
         Ok(Words::from_slice(self.shared.exchanges.ends.get(ends)))
     }
 
-    /// The timers that were set on the way to an end.
+    /// The timers that were set by the steps leading to the quiescent state `end`.
     fn set(&self, end: State) -> &[Id] {
         self.context
             .configurations
@@ -275,8 +283,9 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// Whether a timer's exchange only restarts the timer. An endless exchange gives `false` here,
-    /// and is reported when the timer fires.
+    /// Whether firing timer `id` and delivering the resulting messages only restarts that timer.
+    /// Returns `false` if the deliveries never end. `edges` reports that error when the timer
+    /// fires.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (
@@ -288,8 +297,10 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Computes [`Firing::free`]. Only timers that may still be free are tested for idleness. Any
-    /// other timer might be unable to fire, so its exchange might be unreachable.
+    /// Computes [`Firing::free`], the timers that the next zone can omit.
+    ///
+    /// A timer that was just set, or is in the old zone, is ruled out without calling `is_idle`.
+    /// Such a timer may be unable to fire here, so `is_idle` could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -354,7 +365,8 @@ impl<'b> Walker<'_, 'b> {
             shape,
             set,
             free,
-            // Without a goal, tracking the latest times would only create more zones.
+            // Always reset the time origin if there is no goal. There is then no wait to measure,
+            // and tracking one would only create more zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
@@ -380,7 +392,8 @@ impl<'b> Walker<'_, 'b> {
     ///
     /// # Errors
     ///
-    /// If an exchange does not finish. The error describes the last segment of the run.
+    /// If the search of an edge's deliveries does not finish. The error has the reason and, if a
+    /// timer fired, the pending timers and the index of that timer.
     pub fn edges(
         &mut self,
         node: Node,
@@ -453,7 +466,8 @@ impl<'b> Walker<'_, 'b> {
         segments.collect()
     }
 
-    /// Returns up to `count` leading segments of the run that first reached `node`.
+    /// Rebuilds the path that first reached `node`, with one segment for each of its first `count`
+    /// edges.
     pub fn segments_to(&mut self, node: Node, count: usize) -> Vec<Segment> {
         let parent = |it: &Node| Some(self.graph.parents[*it as usize]).filter(|it| *it != NONE);
         let nodes: Vec<Node> = std::iter::successors(Some(node), parent).collect();

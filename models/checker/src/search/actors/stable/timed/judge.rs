@@ -21,11 +21,11 @@ use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 /// With the default memory limit, a run that misses a deadline may have this many timeouts.
 const LATE_RUN_MAX: usize = 250_000;
 
-/// The value of `longest` for a node after which the goal is never due.
+/// The value of `longest` for a node from which no run ever has to wait for the goal.
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
-/// The results for the starts so far.
+/// The search state that is kept from one start node to the next.
 #[derive(Default)]
 pub struct Results {
     tarjan: Tarjan<Edge>,
@@ -37,19 +37,22 @@ struct Labels {
     reachability: Reachability,
     /// Whether the search has entered each configuration.
     is_entered: Vec<bool>,
-    /// For each node, the most ticks from its latest time to a moment at which the goal is due. The
-    /// value is [`UNBOUNDED`] until the node is finished.
+    /// For each node, the worst-case remaining wait for the goal, in ticks from the node's latest
+    /// entry time. The value is [`UNBOUNDED`] until the node is finished.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The roots still to be searched, each with the novelty of the path that reached it.
+    /// The roots still to be searched, each with its path's score for new configurations (see
+    /// `Walker::grown`).
     roots: VecDeque<(Node, usize)>,
-    /// The latest arrival time and the novelty of each node on the current path.
+    /// For each node on the current path: its latest arrival time, and the path's score for new
+    /// configurations (see `Walker::grown`).
     way: Vec<(i64, usize)>,
-    /// A run that misses the goal forever: a node, and a cycle through it unless it is a dead end.
+    /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
+    /// is a dead end.
     lasso: Option<(Node, Vec<Edge>)>,
 }
 
@@ -161,8 +164,8 @@ impl<'a, 'b> Judge<'a, 'b> {
         *self.labels.longest.get(node as usize).unwrap_or(&UNBOUNDED)
     }
 
-    /// Returns a run with the fewest timeouts in which the goal is due more than `limit` ticks
-    /// after the root. The caller guarantees that such a run exists.
+    /// Returns a run that still awaits the goal more than `limit` ticks after `root`, using as few
+    /// timeouts as possible. The caller guarantees that such a run exists.
     fn run_beyond(&mut self, root: Node, limit: i64, timeouts_max: usize) -> Result<Steps, Ending> {
         let mut segments = self.walker.run_to(root, usize::MAX)?;
         let (mut parents, mut edges) = (HashMap::from_iter([((root, 0), None)]), Vec::new());
@@ -175,7 +178,8 @@ impl<'a, 'b> Judge<'a, 'b> {
             self.walker.expand(node, &mut edges)?;
             let time = (time + self.walker.wait(node)).min(limit + 1);
             if let Some(last) = edges.iter().find(|it| it.is_due && time > limit) {
-                // Time counts from `root`, whichever path first reached `root`.
+                // Reset the time origin at the end of the path to `root`, because the wait is
+                // measured from there.
                 segments
                     .last_mut()
                     .into_iter()
@@ -261,7 +265,8 @@ impl Digraph<Edge> for Judge<'_, '_> {
                 longest = longest.max(later.saturating_add(self.walker.wait(node)));
             }
         }
-        // Every timer lasts at least one tick, so time passes on every cycle.
+        // A run can repeat this cycle arbitrarily often and still miss the goal afterwards. Each
+        // lap takes at least one tick, so the wait is unbounded.
         if longest != NEVER && component.has_cycle() {
             longest = UNBOUNDED;
         }

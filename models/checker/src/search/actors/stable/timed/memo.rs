@@ -1,13 +1,14 @@
-//! Caches a limited number of the states within exchanges. An evicted state is searched again.
+//! A bounded cache of search results for the states between two timeouts. An evicted state is
+//! simply searched again.
 
 use crate::search::fingerprint::Fingerprint;
 
-/// The cache grows to 64 MiB, and further only if one exchange needs that.
+/// Limits the cache to 64 MiB. It grows further only if the deliveries after one timeout need more.
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 
-/// One cache line. An entry is 96 bits of a fingerprint and then the value, or 0 if it is free. The
-/// most recently used entry comes first.
+/// One cache line, with the most recently used entry first. An entry packs the top 96 bits of a
+/// fingerprint with a 32-bit value. An empty entry is 0.
 #[derive(Clone, Copy, Default)]
 #[repr(align(64))]
 struct Bucket([Fingerprint; WAYS]);

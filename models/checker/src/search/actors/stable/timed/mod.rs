@@ -49,24 +49,24 @@ const TOO_LONG: &str =
     "A path misses the deadline, but has too many timeouts to be confirmed. Raise --memory.";
 const NO_TIMES: &str = "A path violates it, but no run with times was found for that path.";
 
-/// A way in which the system stabilises.
+/// A state at the moment of stabilisation, from which the search starts.
 #[derive(Clone)]
 pub struct Start {
     pub origin: Origin,
     pub configuration: Configuration,
     /// The envelopes in flight.
     pub network: Vec<Id>,
-    /// The properties that apply to this start. `open` is the subset with an open obligation.
+    /// The properties to check from this state. `open` marks those that already await their goal.
     pub properties: Mask,
     pub open: Mask,
 }
 
-/// The search of one property. Its graph omits free timers, so each run that is shown comes from a
-/// second search of its start with all timers.
+/// The search of one property. It normally uses a reduced graph, whose paths are not real runs. To
+/// report a run, it searches again from the same `Start` without the reductions.
 struct Property {
     graph: Graph,
     results: Results,
-    /// The longest time so far.
+    /// The longest wait for the goal so far, in ticks, and the start of that run.
     worst: Option<(i64, Start)>,
     ending: Option<(Ending, Start)>,
 }
@@ -178,7 +178,7 @@ impl Timed {
                 continue;
             }
             it.visit(&mut self.shared, context, start);
-            // The search goes on for the other properties of states and steps.
+            // Record each safety violation, and search again for the remaining safety properties.
             while let Some((Ending::Unsafe(steps, shown), _)) =
                 it.ending.take_if(|it| matches!(it.0, Ending::Unsafe(..)))
             {
@@ -193,8 +193,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // An expected violation does not fail the check, so the search must still verify that
-            // deliveries end in this property's other runs.
+            // An expected violation ends this property's search without failing the check. Add a
+            // search without a goal, to verify that deliveries end in the remaining runs.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -231,13 +231,14 @@ impl Timed {
             })
     }
 
-    /// Discards the results of the starts that `is_it` accepts. The search cannot continue then.
+    /// Discards the violations and endings whose origin satisfies `is_it`. The search must not be
+    /// resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// A property's worst case, as a key for sorting searches. `None` if the goal was never due.
+    /// A property's longest wait, as a key for sorting searches. `None` if no run had to wait.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -247,9 +248,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// The finding for a property. `is_complete` says that all
-    /// starts were visited. For a property of states or steps, it only says why the search is
-    /// incomplete.
+    /// Returns the result for a property. The worst case of a liveness property is included only if
+    /// `is_complete`, which requires that every `Start` has been visited.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,
@@ -282,7 +282,8 @@ impl Timed {
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
             (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
             _ if !is_complete => None,
-            // Either no obligation was opened, or each was met in the exchange that opened it.
+            // No wait was measured. Either no run had to wait for the goal, or the goal always
+            // followed its trigger in zero time.
             (_, None) => {
                 let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
                 was_due.then_some(Within::Ticks(Some(0), None))

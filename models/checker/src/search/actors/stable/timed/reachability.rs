@@ -1,4 +1,4 @@
-//! Decides whether the goal can become due again after a node. If it cannot, the node is *settled*.
+//! Finds the *settled* nodes, from which no run ever has to wait for the goal again.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
 //! Timers that drift apart slowly would otherwise need a zone for each offset. The search for
@@ -14,16 +14,17 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// Convex hulls are tried once a configuration has this many zones, and whenever the work has
-/// doubled.
+/// The search first tries to over-approximate by convex hulls when a configuration has this many
+/// zones. It tries again each time the number of expanded nodes doubles.
 const HULLS_FROM: usize = 64;
-/// An attempt may expand at most this many hulls per node that the exact search has expanded.
+/// The budget of `settles_by_hulls`: this many hulls for each node that the exact search expanded.
 const HULLS_PER_NODE: usize = 16;
 
 /// A configuration, a zone, and the index of the parent.
 type Expanded = (u32, u32, Option<usize>);
 
-/// The zones of each configuration that are known to be settled or unsettled.
+/// For each configuration, the zones from which no run waits for the goal again (`settled`), and
+/// the zones from which some run may (`unsettled`).
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
@@ -31,7 +32,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// Whether the goal can never become due after `root`. `novelty` belongs to the run to `root`.
+    /// Returns `true` if no run from `root` ever has to wait for the goal. `novelty` is the score
+    /// for new configurations on the path to `root` (see `Walker::grown`).
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -72,8 +74,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // New configurations come first, so that an endless run is noticed soon. Among the
-            // known ones, breadth-first order finds the larger zones first.
+            // Visit new configurations depth-first, to notice an endless run early. Visit known
+            // configurations breadth-first, which finds their larger zones first.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -105,16 +107,20 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Explores from the `open` nodes with one convex hull for each configuration and set of
-    /// timers. Hulls over-approximate the runs. The nodes are therefore settled if every timeout
-    /// that a hull enables has already been taken in `expanded`, and has left the goal true.
+    /// Tries to prove that no run from the `open` nodes has to wait for the goal. It
+    /// over-approximates the runs, by merging all zones with the same configuration and timers into
+    /// their convex hull.
+    ///
+    /// The proof succeeds if the hulls enable only timeouts that were already taken in `expanded`,
+    /// because those timeouts are known to keep the goal true.
     fn settles_by_hulls(
         &mut self,
         walker: &mut Walker<'_, '_>,
         expanded: &[Expanded],
         mut open: VecDeque<(u32, u32, bool)>,
     ) -> Result<bool, Ending> {
-        // A hull's node may be unreachable, so it must not become a parent in the real graph.
+        // Use a scratch graph. A hull may be unreachable, so it must not become the parent of a
+        // node in the real graph.
         let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
         let mut walker = Walker {
             graph,

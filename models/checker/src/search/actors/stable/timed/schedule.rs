@@ -7,17 +7,17 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
 
-/// The most laps for which a cycle is unrolled in order to find a repetition of the timers' ages.
+/// `lasso` unrolls a cycle at most this many times, looking for two laps with equal timer ages.
 const LAPS_MAX: usize = 1 << 12;
 
-/// A timeout with its exchange, or the exchange at stabilisation.
+/// A part of a run that takes no time: a timeout (or stabilisation) and the deliveries that follow.
 #[derive(Clone)]
 pub struct Segment {
     /// The timers that are pending before the segment, and the index of the timer that fires.
     pub fired: Option<(Shape, usize)>,
     /// The timers that the segment sets.
     pub set: Vec<Id>,
-    /// Whether the time of a *leads to* counts from here.
+    /// Whether the wait for a leads-to goal is measured from this segment.
     pub restarts: bool,
     pub moves: Vec<TimedEvent>,
 }
@@ -35,7 +35,8 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Gives each segment its latest possible time relative to the last restart (Bellman-Ford).
+/// Computes the latest possible time of each segment with Bellman-Ford. Time 0 is the last segment
+/// that has `restarts` set, or else the first segment.
 fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();

@@ -1,20 +1,20 @@
-//! Follows one liveness property through an exchange.
+//! Tracks one liveness property through an *exchange*, the deliveries between two timeouts.
 
 use crate::search::actors::ids::Goals;
 use crate::search::actors::ids::table::Id;
 
-/// What a property has seen of an exchange so far.
+/// The status of a liveness property during the deliveries between two timeouts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Status {
     /// The goal of an *eventually always* has been true in all states.
     Inside,
     /// The goal of an *eventually always* has been false in some state.
     Left,
-    /// A *leads to* has no open obligation.
+    /// The leads-to property is not waiting for its goal.
     Idle,
-    /// The obligation of a *leads to* has been open since before the exchange.
+    /// The leads-to property has been waiting for its goal since before the last timeout.
     Waiting,
-    /// The obligation of a *leads to* was opened in this exchange.
+    /// The leads-to property was triggered at or after the last timeout, and awaits its goal.
     Triggered,
 }
 
@@ -39,7 +39,8 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs the watch. After [`Status::Left`] the property is omitted, so properties share states.
+    /// Packs the watch into one integer. [`Status::Left`] is final and the same for every property,
+    /// so its encoding omits the property. Different properties can then share cached states.
     pub fn word(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

@@ -12,17 +12,18 @@ use foldhash::HashMap;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Span;
 
-/// The pending timers of a configuration, each as the id of its timeout with its range.
+/// The pending timers of a configuration, as `(timeout id, duration range)`.
 pub type Shape = Arc<[(Id, Span)]>;
 
-/// Position 0 is the present, and position `i + 1` is the expiry of timer `i` of the shape.
+/// A difference-bound matrix over points in time. Position 0 is the present, and position `i + 1`
+/// is the expiry of the timer `shape[i]`.
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
     pub shape: Shape,
     /// The entry in row `i` and column `j` is the least upper bound of `i − j`, in ticks.
     bounds: Vec<i64>,
-    /// The latest time of each position, minus the latest time of the present. Times count from
-    /// stabilisation or from a trigger.
+    /// For each position, its latest possible time minus that of position 0 (the present). Both
+    /// times are measured from stabilisation or from a trigger.
     latest: Vec<i64>,
 }
 
@@ -39,8 +40,8 @@ impl Zone {
         self.bounds[row * self.latest.len() + column]
     }
 
-    /// The latest time of the next timeout minus the latest time of the present, in ticks. The
-    /// value is the same for each timer that can fire.
+    /// The ticks that this zone adds to the worst case: the latest time of the next timeout minus
+    /// the latest time of entering the zone. The result does not depend on which timer fires.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -120,12 +121,13 @@ impl Zone {
 pub struct Firing {
     /// The zone and the index of the timer that fires; `None` at stabilisation.
     pub fired: Option<(u32, u32)>,
-    /// The id of the shape after the exchange. `set` is the id of the list of timers that were set.
+    /// The id of the `Shape` that lists the timers pending after the step. `set` is the id of the
+    /// list of timers that the step has set.
     pub shape: u32,
     pub set: u32,
-    /// A bit for each pending timer that is free, and therefore left out.
+    /// A bit for each pending timer that the new zone omits: see "Free timers" in `graph`.
     pub free: u64,
-    /// Whether times count from this moment on.
+    /// Whether the step resets the time origin from which the worst case is measured.
     pub restarts: bool,
 }
 
@@ -199,8 +201,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// Returns the zone after a firing. `set` lists the timers that [`Firing::set`] stands for,
-    /// including the timer that fired if it is pending again.
+    /// Returns the zone after a firing. `set` is the list whose id is [`Firing::set`]. It must
+    /// include the fired timer if that timer is pending again.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
