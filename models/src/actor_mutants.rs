@@ -2,12 +2,14 @@
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// By default, a mutant is checked in its own instance with an atomic disk. This is an exception.
+/// A mutant that the default setup cannot detect. The default setup is the mutant's own instance
+/// with an atomic disk.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// The mutant needs another instance. Its own instance is unbounded, is too large, or exposes
-    /// the bug only through the check of obsolete messages.
+    /// The mutant must be checked in another instance, for one of three reasons. Its own instance
+    /// may be unbounded or too large. Or that instance may detect the bug only when it verifies
+    /// that discarding obsolete messages is sound.
     Moved {
         mutant: &'static str,
         instance: &'static str,

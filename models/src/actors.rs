@@ -10,7 +10,7 @@ use crate::presentation::Bounds;
 /// The value of the parameter `framework` in the reports of these instances.
 const FRAMEWORK: &str = "actors";
 
-/// The actor instance of the named family, if there is one.
+/// Wraps the `cargo actors` model of `family` as an instance. `None` if there is no such model.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()

@@ -1,5 +1,7 @@
-//! A model is declared once, in its `entry.rs`. That [`Declaration`] yields two implementations of
-//! [`Family`]: one has all parameters, and the other has only the released parameters.
+//! Defines [`Declaration`], which each model implements in its `entry.rs`.
+//!
+//! Two implementations of [`Family`] are derived from a declaration. The command line uses one that
+//! has all parameters. The other has only the parameters of the released public API.
 
 use std::marker::PhantomData;
 
@@ -23,10 +25,11 @@ use crate::presentation::Bounds;
 /// All parameters of a model.
 pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declaration>::Added>;
 
-/// A model, or why the parameters do not allow the requested mutant.
+/// A model, or an error if the requested mutant is incompatible with the parameters.
 pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
 
-/// Combines the faults that all models share with the `features.txt` next to the calling file.
+/// Expands to the text of a model's features: first the faults that all models share, then the
+/// `features.txt` next to the calling file.
 macro_rules! features {
     () => {
         concat!(
@@ -52,11 +55,12 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// The released API's `COMBINATIONS` and `SWARM`, which use no flag of `Added`.
+    /// Replacements for `COMBINATIONS` and `SWARM` in the released API. That API lacks the flags of
+    /// `Added`, so these texts must not use them.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
-    /// The mutants that `--framework actor-model` does not find in their own instances. `None` if
-    /// the model lacks that flag.
+    /// The mutants that need a special setup to be detected with `--framework actor-model`. `None`
+    /// if the model does not support that flag.
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;
@@ -74,7 +78,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
         Vec::new()
     }
 
-    /// The titles, the groups of flags and the lines of the summary.
+    /// How reports and help show the model: property titles, flag groups and summary lines.
     fn presentation() -> Presentation;
 
     fn bounds(parameters: &Value) -> Bounds;

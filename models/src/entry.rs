@@ -21,7 +21,7 @@ pub fn summaries<R: Copy, P: Protocol>(
 ///
 /// # Errors
 ///
-/// Never: both frameworks take every mutant.
+/// Never returns an error, because both frameworks support every mutant.
 pub fn mutant<R: Copy, P: Protocol>(
     name: &str,
     mutants: &'static [Mutant<R, P>],
@@ -39,7 +39,10 @@ pub(crate) fn find<R: Copy, P: Protocol>(
 }
 
 /// Returns a constructor for the named mutant, or for the correct protocol if `name` is `None`. The
-/// name must be in `mutants`. `protocol` must use the published rules when given `None`.
+/// name must be in `mutants`.
+///
+/// `protocol` builds the protocol from a mutant's replacement rules. When given `None`, it must use
+/// the correct rules.
 pub fn right_or_wrong<R, P>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],
@@ -56,11 +59,14 @@ where
     }
 }
 
-/// The assumption of a model whose liveness needs a synchronous system.
+/// The flag that `--liveness` adds if a model is live only in a synchronous system.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// The sets of flags that `--liveness` tries if a protocol needs partial synchrony. Each includes
-/// `own`. The first set has short FIFO links, because the full search must visit every state.
+/// Returns the flag sets that `--liveness` tries, in order, for a protocol that needs partial
+/// synchrony. Both sets include the model's `own` flags.
+///
+/// The first set also replaces unbounded links with FIFO links that hold one message. This shrinks
+/// the state space, which the liveness search must explore in full.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

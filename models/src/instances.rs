@@ -12,7 +12,8 @@ pub(crate) struct NothingAdded {}
 
 type List<P> = Vec<Instance<P>>;
 
-/// Instances with the released parameters `P` and the added parameters `A`.
+/// A model's named instances. `P` is its public parameter struct, and `A` holds the parameters that
+/// were added after `P` was released.
 pub(crate) struct Instances<P, A = NothingAdded> {
     text: &'static str,
     read: fn(&'static str) -> List<Extended<P, A>>,
@@ -47,7 +48,8 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that need only the released parameters and the full search.
+    /// The instances that the released API offers. It omits those that set an added parameter or
+    /// select a reduced search.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());

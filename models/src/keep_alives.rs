@@ -1,11 +1,12 @@
 //! Models slow links, on which a process receives keep-alives while a long message is arriving.
 //!
-//! The keep-alive travels as a message of its own. It may therefore also arrive late, repeatedly,
-//! or instead of its message, as it does at a follower whose disk is nearly full.
+//! The model sends each keep-alive as a separate message. A keep-alive may therefore be delayed or
+//! duplicated. It may also arrive without the long message, which really happens at a follower
+//! whose disk is nearly full.
 
 use quorate::protocol::{Effect, Protocol};
 
-/// Sends a keep-alive before each message that has one.
+/// Inserts a keep-alive before each sent message for which `keep_alive` returns one.
 pub(crate) fn announce<P: Protocol>(
     effects: Vec<Effect<P>>,
     keep_alive: fn(&P::Message) -> Option<P::Message>,

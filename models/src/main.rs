@@ -19,9 +19,10 @@ fn name() -> &'static str {
     }
 }
 
-/// glibc reserves 64 MiB of address space for each thread's arena. Under `ulimit -v`, that can
-/// leave too little to start a thread, so the program restarts with one arena for each GiB of the
-/// limit.
+/// Under `ulimit -v`, re-executes the program with at most one malloc arena per GiB of the limit.
+///
+/// By default, glibc reserves 64 MiB of address space for each thread's arena. That can leave too
+/// little address space to start a thread.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 fn limit_arenas() {
     use std::os::unix::process::CommandExt;

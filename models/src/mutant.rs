@@ -34,8 +34,8 @@ impl<R: Copy, P: Protocol> Mutant<R, P> {
     }
 }
 
-/// Defines a type that overrides one published rule, with a `BUG` constant named after that rule.
-/// The protocol's `Rules` and `Bug` must be in scope.
+/// Defines a unit struct that implements `Rules` with one method replaced by a buggy version. The
+/// struct's constant `BUG` injects that bug. The protocol's `Rules` and `Bug` must be in scope.
 macro_rules! wrong_rule {
     ($(#[$doc:meta])* $visibility:vis $name:ident, fn $rule:ident $($body:tt)*) => {
         $(#[$doc])*

@@ -85,7 +85,8 @@ struct Attempt<'a> {
 }
 
 impl<'a> Attempt<'a> {
-    /// A warning about a built-in protocol is a failure, so CI keeps these proofs free of warnings.
+    /// Runs the proof. For a built-in protocol, a warning counts as a failure so that CI catches
+    /// it.
     fn new(
         name: &'a str,
         specification: &'a Specification,

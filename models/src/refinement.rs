@@ -13,7 +13,7 @@ use crate::catalogue::MODELS;
 use crate::system::refinement::REFINES;
 use crate::{atomic_commit, ledger, paxos, raft};
 
-/// The proved properties, and the models' properties that correspond to steps of the proofs.
+/// The model properties that the proofs cover, either as theorems or as intermediate steps.
 const PROVED: &[&str] = &[
     atomic_commit::AGREEMENT,
     atomic_commit::STABILITY,
@@ -36,7 +36,8 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Mutants that violate a proved property only in another setup: (name, instance, flags, property).
+/// Mutants that need another instance or extra flags to violate a proved property. Each entry is
+/// (mutant, instance, flags, property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",
@@ -76,7 +77,8 @@ pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
         return Vec::new();
     }
-    // Mutants of different models may have the same name.
+    // Mutants of different models may share a name. An entry of `ALSO` therefore applies only if
+    // this model has the entry's instance.
     let instances = entry.instances();
     let is_own = |name: &str| instances.iter().any(|it| it.instance == name);
     let case = |mut mutant: MutantSummary| {
@@ -105,7 +107,7 @@ impl Detection {
     ///
     /// # Errors
     ///
-    /// If the case is not one of the model's [`cases`].
+    /// If the mutant and its flags do not come from [`cases`] for this model.
     pub fn of(
         entry: &dyn Entry,
         (mutant, flags): &(MutantSummary, &str),

@@ -67,7 +67,7 @@ pub struct History {
     operations: consistency::History<Operation, Value>,
 }
 
-/// A step budget that suffices for the histories of any searchable model.
+/// The step limit for the linearizability check. Histories in models are too short to reach it.
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
 impl History {
@@ -119,7 +119,8 @@ impl History {
         holds.expect("a history of a model is small")
     }
 
-    /// The position of the latest response whose removal makes the history linearizable.
+    /// Finds the operation to blame for a violation, and returns its index. Picks the latest
+    /// response whose removal makes the history linearizable.
     fn culprit(&self) -> Option<usize> {
         let all = self.operations.operations();
         let latest = (0..all.len()).sorted_by_key(|at| all[*at].returned).rev();
@@ -164,7 +165,7 @@ impl Debug for History {
     }
 }
 
-/// Appends the history to the text of a view, unless the history is empty.
+/// Writes `; history: …` to `f`, unless the history is absent or empty. `shown` formats its values.
 pub(crate) fn append<V: Debug>(
     f: &mut fmt::Formatter<'_>,
     history: Option<&History>,

@@ -1,4 +1,5 @@
-//! Implements [`Family`] with the released parameters, for compatibility. New models can omit this.
+//! Implements [`Family`] on each public entry type, using only the parameters of the released API.
+//! This exists for backward compatibility, so new models need not be added.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

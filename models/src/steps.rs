@@ -1,4 +1,5 @@
-//! The parts of a step that the predicates of each model's `features.txt` examine.
+//! Accessors for a step's input, messages and outputs. Models use them to detect whether a step
+//! exercises a feature in their `features.txt`.
 
 use quorate::protocol::Protocol;
 

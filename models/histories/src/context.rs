@@ -1,4 +1,4 @@
-//! Facts about a history that its operations do not contain.
+//! Metadata of a history: its object type, its operations' source lines, and hints on violations.
 
 use clap::ValueEnum;
 use serde::Serialize;
@@ -38,11 +38,12 @@ pub(crate) struct Origin {
 /// Alternative assumptions under which a violation disappears.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Hints {
-    /// Another initial value that the first reads suggest, if the initial value was assumed.
+    /// An initial value that removes the violation, guessed from the first reads. Always `None` if
+    /// the user gave the initial value.
     pub initial: Option<Datum>,
     /// Whether the violation disappears if events with equal times are treated as concurrent.
     pub depends_on_ties: bool,
-    /// `None` if the violation does not depend on a read of nil.
+    /// The verdict with `--ignore-nil-reads`, if the violation depends on a read of nil.
     pub without_nil_reads: Option<WithoutNilReads>,
 }
 

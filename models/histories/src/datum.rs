@@ -18,8 +18,10 @@ pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 pub(crate) struct Quota(usize);
 
 impl Quota {
-    /// Counts an element. The text of a map or a tagged value also counts, because every map or tag
-    /// around it will copy that text.
+    /// Counts `element` against the limit, and returns it.
+    ///
+    /// Maps and tagged values are stored as text, which every enclosing map or tag copies. They
+    /// therefore cost one extra unit per 64 bytes.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,
@@ -83,7 +85,7 @@ impl fmt::Display for AsEdn<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Datum::Name(name) => write!(f, ":{name}"),
-            // EDN has all the escapes that serde_json writes.
+            // A JSON string is also a valid EDN string, so serde_json can do the escaping.
             Datum::Text(text) => f.write_str(&serde_json::to_string(text).map_err(|_| fmt::Error)?),
             Datum::List(values) => write!(f, "[{}]", values.iter().map(AsEdn).format(" ")),
             other => write!(f, "{other}"),
@@ -222,10 +224,11 @@ pub type DatumId = u32;
 #[derive(Debug, Default)]
 pub struct Data {
     all: Vec<Datum>,
-    /// Each id with its value's hash, so that growing the table does not read the values.
+    /// Pairs of an id and its value's hash. Storing the hash lets the table grow without rehashing
+    /// the values.
     ids: HashTable<(DatumId, u32)>,
     hasher: DefaultHashBuilder,
-    /// Maps an element's id to the id of its [repetition](Self::repetition).
+    /// Maps a set element's id to a second id that marks duplicates: see [`Self::repetition`].
     repetitions: HashMap<DatumId, DatumId>,
     /// The values of `repetitions`, in ascending order.
     repetition_ids: Vec<DatumId>,
@@ -242,7 +245,7 @@ impl Data {
             all, ids, hasher, ..
         } = self;
         let hash = hasher.hash_one(&datum) as u32;
-        // The table uses both the highest and the lowest bits of a 64-bit hash.
+        // Spread the 32-bit hash over 64 bits, because the table uses both the top and bottom bits.
         let widened = |hash: u32| u64::from(hash).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let entry = ids.entry(
             widened(hash),
@@ -260,8 +263,8 @@ impl Data {
         }
     }
 
-    /// Returns a second id for `element`, to represent its duplicates within one read of a set. No
-    /// operation adds the second id, so no state of the set explains the read.
+    /// Returns a second id for `element`, used when one read of a set returns the element twice. No
+    /// operation ever adds this id to the set, so the checker reports the read as a violation.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");

@@ -1,9 +1,13 @@
 //! `cargo models lattice`: compares the strength of consistency models on all small histories.
 //!
 //! Model A is stronger than model B if B admits every history that A admits. The command enumerates
-//! three kinds of two-register histories: reads and writes in real time, larger histories with only
-//! session order, and histories whose reads return both registers. All outcomes are known. Each
-//! value is written once, so a read identifies the write that it observed.
+//! three kinds of histories on two registers:
+//!
+//! * Reads and writes with real-time order.
+//! * Longer histories with only session order.
+//! * Histories in which each read returns both registers.
+//!
+//! Every operation completes. Each value is written once, so a read identifies its write.
 
 use std::collections::BTreeMap;
 
@@ -132,8 +136,9 @@ pub fn witnesses(sizes: Sizes) -> Witnesses {
     witnesses
 }
 
-/// The smallest history that is causally convergent but neither causal memory nor PRAM, as
-/// (session, register, is write, value). It is stored because `--untimed 7` takes minutes.
+/// The smallest history that satisfies causal convergence but violates both causal memory and PRAM.
+/// Each entry is `(session, register, is_write, value)`. The history is hard-coded, because finding
+/// it with `--untimed 7` takes minutes.
 const SEVEN: [(u32, u32, bool, u32); 7] = [
     (0, 0, true, 1),
     (0, 1, false, 0),
@@ -147,7 +152,7 @@ const SEVEN: [(u32, u32, bool, u32); 7] = [
 fn seven() -> Vec<Call<Registers>> {
     let operations = (0..).zip(SEVEN);
     let calls = operations.map(|(moment, (session, object, is_write, value))| {
-        // The sessions begin together.
+        // Session 1 starts at index 4 of `SEVEN`. Shift it so that both sessions start at time 0.
         let moment = moment - 4 * u64::from(session);
         access((session, moment, moment), object, is_write, value)
     });
@@ -192,12 +197,15 @@ fn tell_parts(call: &Call<Snapshots>) -> String {
     parts.collect::<Vec<_>>().join(", ")
 }
 
-/// The session of each operation, and the moments of its invocation and its return.
+/// The timing of a history, without its requests or values: `(session, invoked, returned)` for each
+/// operation.
 type Shape = Vec<(u32, u64, u64)>;
 
-/// Enumerates all real-time shapes with `size` operations, up to renaming of sessions.
+/// Calls `then` with every way to arrange `size` operations in sessions and in real time, up to
+/// renaming of sessions.
 fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
-    // Extends a shape in phases. In each, some operations begin and then some open ones end.
+    // Extends `shape` by one time step (`phase`), and recurses. In each step, some operations
+    // begin, and then some pending operations return.
     fn extend(
         shape: &mut Vec<(u32, u64, Option<u64>)>,
         size: usize,
@@ -218,7 +226,8 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         }
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
-        // Every phase but the first requires an operation to have ended in the previous phase.
+        // Choose which pending operations returned in the previous phase. At least one must return,
+        // because the two phases would otherwise be equivalent to a single phase.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -260,7 +269,8 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
     extend(&mut Vec::new(), size, 0, then);
 }
 
-/// All shapes with `size` operations in which operations of different sessions overlap.
+/// Every way to divide `size` operations among sessions. The sessions run side by side: the nth
+/// operation of each happens at time n.
 fn untimed(size: usize) -> Vec<Shape> {
     /// The integer partitions of `sum`, with parts in non-increasing order.
     fn parts(sum: usize, largest: usize) -> Vec<Vec<usize>> {
@@ -284,12 +294,13 @@ fn untimed(size: usize) -> Vec<Shape> {
     shapes.collect()
 }
 
-/// Enumerates all histories of a shape. Each operation writes or reads one of two registers. A read
-/// returns the initial value or a value written to its register.
+/// Calls `then` with every history that has the sessions and timing of `shape`. Each operation
+/// writes or reads one of two registers. A read returns the initial value or a value written to its
+/// register.
 fn fill(shape: &Shape, then: &mut impl FnMut(&[Call<Registers>])) {
     let kinds = (0..NAMES.len() as u32).cartesian_product([true, false]);
     for ops in std::iter::repeat_n(kinds, shape.len()).multi_cartesian_product() {
-        // Registers are named in the order in which they appear.
+        // The two registers are symmetric, so require the first operation to use register 0.
         if ops[0].0 != 0 {
             continue;
         }
@@ -311,7 +322,7 @@ fn fill(shape: &Shape, then: &mut impl FnMut(&[Call<Registers>])) {
     }
 }
 
-/// Enumerates the histories of `shape` in which each operation writes one register or reads both.
+/// Like `fill`, but each operation either writes one register or reads both registers at once.
 fn fill_snapshots(shape: &Shape, then: &mut impl FnMut(&[Call<Snapshots>])) {
     // The written register, or `None` for a read.
     let kinds = [None, Some(0_u32), Some(1)];
@@ -460,7 +471,8 @@ pub enum Finding {
     Refuted,
 }
 
-/// Whether two models are comparable. Consistent prefix needs histories with multi-register reads.
+/// Whether the command compares these two models. Consistent prefix constrains only multi-register
+/// reads, so it is compared only with the models that support such reads.
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(

@@ -50,7 +50,7 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Response, String>;
 
-    /// The response to a failed comparison, or `None` if the request makes no comparison.
+    /// The response of a compare-and-swap that found another value. `None` for any other request.
     fn refusal(&self, request: &Self::Request) -> Option<Self::Response>;
 
     /// Formats an operation for a report.
@@ -201,7 +201,8 @@ impl Notation for Map {
         Ok(Self { absent })
     }
 
-    /// In some services, a read of an absent key returns the empty string.
+    /// Some services return `""` for an absent key. Assumes that this one does if some read returns
+    /// `""` and no read returns nil.
     fn inferred(self, operations: &[Call<Self>]) -> Self {
         let mut values = operations.iter().filter_map(|call| match &call.response {
             Some(MapResponse::Value(value)) => Some(value),
@@ -274,7 +275,7 @@ impl Notation for Map {
     }
 }
 
-/// A part of an operation on several registers, with the value that a read returned.
+/// One read or write within a transaction, paired with the read's result (nil for a write).
 type ReadPart = (Part<DatumId, DatumId>, Datum);
 
 fn parts(datum: Datum, data: &mut Data) -> Result<Vec<ReadPart>, String> {

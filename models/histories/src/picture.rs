@@ -56,8 +56,9 @@ impl<'a> Layout<'a> {
         let moments: Vec<u64> = moments.sorted().dedup().collect();
         let rank = |moment: u64| moments.partition_point(|other| *other < moment);
         let room = |operation: &ToldOperation| operation.text.chars().count() + 2 * ROOM + 2;
-        // Each moment is placed after the previous moment, and after the labels that end there.
-        // Within a row, an operation begins after its predecessor, even an unfinished one.
+        // Assign a column to each moment, from left to right. An operation's end must leave room
+        // for its label. Its start must clear the previous label in the same row, even if that
+        // earlier operation never returned.
         let mut columns = vec![0; moments.len()];
         let mut open: Vec<usize> = vec![0; processes.len()];
         let row = |operation: &ToldOperation| {

@@ -9,9 +9,11 @@ use crate::smt::{OLD, applied, constant, joined, variable};
 use crate::specification::{Kind, with_arguments};
 use crate::{Element, Evaluator, Solver, SolverError, Specification, State, Tuple};
 
-/// A state, and perhaps an action, that refutes an obligation. The state need not be reachable.
+/// A state that refutes a proof obligation, with the offending action if there is one. The state
+/// need not be reachable.
 ///
-/// The counterexample is minimal: no sort can shrink unless another grows, and no fact is optional.
+/// The counterexample is minimal. No sort can be made smaller without enlarging another, and no
+/// tuple can be removed from a relation.
 #[derive(Clone, Debug)]
 pub struct Counterexample(Vec<String>);
 
@@ -21,7 +23,7 @@ impl Display for Counterexample {
     }
 }
 
-/// A ground formula about the numbered elements of the sorts.
+/// An atomic formula without variables. It refers to each element by its index in its sort.
 #[derive(Clone, Copy, PartialEq)]
 enum Atom {
     /// The relation with this index contains the tuple.
@@ -181,7 +183,8 @@ impl Model<'_> {
         lines
     }
 
-    /// Describes the model. Panics if the evaluator does not confirm it.
+    /// Formats the counterexample, and replays it in the evaluator as a cross-check. Panics if the
+    /// evaluator disagrees with the solver.
     fn lines(&self) -> Vec<String> {
         let (mut lines, mut domains) = (Vec::new(), Vec::new());
         lines.extend((!self.sizes.is_empty()).then(|| "  Elements:".to_owned()));

@@ -7,7 +7,8 @@ use itertools::Itertools;
 use crate::Specification;
 use crate::specification::{ARITY_MAX, Action, Formula, Kind, Statement, Term, with_arguments};
 
-/// An element of a sort. An ordered sort has the natural order. A set has one bit for each member.
+/// An element of a sort. Elements of an ordered sort compare as integers. An element that is a set,
+/// such as a quorum, is a bit mask of its members.
 pub type Element = u32;
 
 /// The arguments of a relation, padded with zeros.
@@ -43,12 +44,14 @@ pub struct Evaluator {
 impl Evaluator {
     /// Creates an evaluator in which each sort in `fixed` has exactly the listed elements.
     ///
-    /// Every other sort is unbounded. Its quantifiers range over the elements in the state and the
-    /// action's arguments, plus one fresh element. An ordered sort also has all lower elements.
+    /// Every other sort is unbounded. A quantifier over such a sort covers the elements that occur
+    /// in the state or in the action's arguments, plus one fresh element. If the sort is ordered,
+    /// the quantifier also covers all smaller elements.
     ///
     /// # Panics
     ///
-    /// If a sort of sets, or the sort of their members, is not fixed.
+    /// If `fixed` omits a sort whose elements are sets (such as quorums), or omits the sort of
+    /// those sets' members.
     pub fn new(specification: Specification, fixed: &[(&str, Vec<Element>)]) -> Self {
         let mut by_sort = vec![None; specification.sorts.len()];
         for (name, elements) in fixed {
@@ -67,8 +70,8 @@ impl Evaluator {
         }
     }
 
-    /// The state in which all relations are empty. If the specification has initial conditions,
-    /// [`Self::violated_axiom`] says whether they admit this state.
+    /// The state in which all relations are empty. Use [`Self::violated_axiom`] to check that it
+    /// satisfies the specification's initial conditions.
     pub fn initial(&self) -> State {
         State(vec![Arc::default(); self.specification.relations.len()])
     }
@@ -86,8 +89,8 @@ impl Evaluator {
     ///
     /// # Errors
     ///
-    /// Returns the sentence of the first guard that cannot hold together with the preceding guards.
-    /// `state` is then unchanged.
+    /// If the action is not enabled, leaves `state` unchanged and returns the description of a
+    /// guard. This is the first guard that cannot hold together with the guards before it.
     pub fn perform(
         &self,
         state: &mut State,
@@ -140,14 +143,14 @@ impl Evaluator {
         with_arguments(action, &named.collect_vec())
     }
 
-    /// The sentence of the first axiom that the fixed sorts violate, or else of the first initial
-    /// condition that [`Self::initial`] violates.
+    /// Checks the axioms against the fixed sorts, and then the initial conditions against
+    /// [`Self::initial`]. Returns the description of the first one that is violated.
     pub fn violated_axiom(&self) -> Option<&str> {
         let both = [&self.specification.axioms, &self.specification.initial];
         (both.into_iter()).find_map(|it| self.violated(&self.initial(), it).next())
     }
 
-    /// Returns the sentence of each invariant conjunct and each property that `state` violates.
+    /// Returns the descriptions of the invariant conjuncts and properties that `state` violates.
     pub fn violations(&self, state: &State) -> Vec<&str> {
         let both = [
             &self.specification.invariant,

@@ -1,8 +1,9 @@
 //! Checks that every query is in EPR with stratified quantifier alternations, which is decidable.
 //!
-//! An existential variable is a Skolem function of the universal variables that its formula
-//! mentions. Each such function adds edges from its argument sorts to its result sort. Without a
-//! cycle, there are finitely many ground terms, so a satisfiable query has a finite model.
+//! Skolemisation turns each existential variable into a function of the universal variables in its
+//! formula. This module builds a graph of sorts, with edges from each function's argument sorts to
+//! its result sort. If the graph is acyclic, there are finitely many ground terms, so every
+//! satisfiable query has a finite model.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,9 +16,10 @@ type Edge = (usize, usize);
 
 struct Graph<'a> {
     specification: &'a Specification,
-    /// Each edge, with the sentence of a formula that causes it.
+    /// Maps each edge between two sorts to the description of a formula that creates it.
     edges: BTreeMap<Edge, &'a str>,
-    /// The quantified variables in scope, with the sorts of the universals that each depends on.
+    /// The quantified variables in scope. A universal variable is paired with its own sort, and an
+    /// existential variable with the argument sorts of its Skolem function.
     scope: Vec<(usize, BTreeSet<usize>)>,
 }
 
@@ -27,7 +29,7 @@ pub(crate) fn check(specification: &Specification) -> Result<(), SpecificationEr
         edges: BTreeMap::new(),
         scope: Vec::new(),
     };
-    // Updates have no quantifiers, so the next state adds no alternations.
+    // Updates need no check, because they cannot contain quantifiers.
     let guards = specification.actions.iter().flat_map(|it| &it.guards);
     let assumed = (specification.axioms.iter().chain(&specification.initial))
         .chain(guards)
@@ -76,7 +78,7 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Extends a path until it returns to its first sort.
+    /// Searches depth-first for a cycle of sorts that begins with `path`.
     fn cycle(&self, path: &[usize]) -> Option<Vec<usize>> {
         let mut edges = self.edges.keys().filter(|it| Some(&it.0) == path.last());
         edges.find_map(|&(_, next)| {

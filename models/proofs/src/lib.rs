@@ -74,8 +74,8 @@
 //!   with 4 elements of each sort. If it takes over 10 s, the warning states the smaller bounds
 //!   that were exhausted.
 //!
-//! A proof also fails if the solver times out or answers *unknown*, except during the larger
-//! bounded searches and the search for unnecessary guards.
+//! A proof also fails if the solver times out or answers *unknown*. Two kinds of query only cause a
+//! warning in that case: the larger bounded searches, and the checks for unnecessary guards.
 
 mod counterexample;
 mod evaluate;

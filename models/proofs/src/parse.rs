@@ -31,7 +31,8 @@ enum Declared<'a> {
     Relation(usize),
     /// A variable of this sort.
     Variable(usize),
-    /// The parameters with their sorts, and the position of the body. Each use reparses the body.
+    /// A `define`: its parameters with their sorts, and the token position of its body. The parser
+    /// expands each use by parsing the body again.
     Definition(Vec<(&'a str, usize)>, usize),
 }
 
@@ -111,7 +112,7 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
-    /// An empty list may omit its parentheses.
+    /// Parses a comma-separated list in parentheses. An empty list may omit the parentheses.
     fn parenthesised<T>(&mut self, item: impl Fn(&mut Self) -> Parsed<T>) -> Parsed<Vec<T>> {
         if !self.tokens.accept("(") || self.tokens.accept(")") {
             return Ok(Vec::new());
@@ -159,7 +160,8 @@ impl<'a> Parser<'a> {
         if sorts.len() > ARITY_MAX {
             return self.fail(format!("a relation has at most {ARITY_MAX} arguments"));
         }
-        // The solver can distinguish two sets with the same members, but the evaluator cannot.
+        // Reject sets as arguments, because the two back ends could disagree about them. The solver
+        // can treat two sets with the same members as distinct, but the evaluator cannot.
         if (sorts.iter()).any(|sort| matches!(self.result.sorts[*sort].kind, Kind::SetOf(_))) {
             return self.fail("a relation cannot have a set as an argument".into());
         }
@@ -278,7 +280,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// Parses a property or an invariant conjunct. Its sentence identifies it in counterexamples.
+    /// Parses a property or an invariant conjunct. Its quoted sentence must be unique, because
+    /// counterexamples use that sentence to identify it.
     fn goal(&mut self) -> Parsed<Statement> {
         let goal = self.statement()?;
         let mut earlier = self.result.properties.iter().chain(&self.result.invariant);
@@ -345,7 +348,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// A quantifier extends as far to the right as possible.
+    /// Parses a quantifier's variables and body. The body extends as far right as possible.
     fn quantified(
         &mut self,
         quantifier: fn(Vec<usize>, Box<Formula>) -> Formula,
@@ -428,7 +431,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// `None` stands for `0`, whose sort depends on the context.
+    /// Parses a variable or `0`. Returns `None` for `0`, because only the caller knows its sort.
     fn term(&mut self) -> Parsed<Option<Term>> {
         if self.tokens.accept("0") {
             return Ok(None);

@@ -10,8 +10,8 @@ use crate::{
     Failure, Proof, Solver, SolverError, Specification, Warning, counterexample, reachability,
 };
 
-/// Like [`prove_with_warnings`], but every guard of an action with updates must be needed. The
-/// other warnings are dropped.
+/// Like [`prove_with_warnings`], but fails if an action with updates has an unnecessary guard. All
+/// other warnings are discarded.
 ///
 /// # Errors
 ///
@@ -69,7 +69,7 @@ pub fn prove_with_warnings(
     Ok((proof, warnings))
 }
 
-/// The queries that must have no model.
+/// The proof obligations. Each query asks for a counterexample, so it must be unsatisfiable.
 fn obligations(specification: &Specification) -> Vec<Query<'_>> {
     let query = |start, violated| Query {
         specification,
@@ -82,7 +82,8 @@ fn obligations(specification: &Specification) -> Vec<Query<'_>> {
     initiation.chain(steps).chain(safety).collect()
 }
 
-/// An action trivially preserves the conjuncts whose relations it does not update.
+/// The obligations that `action` preserves each conjunct of the invariant. A conjunct is skipped if
+/// the action updates none of its relations.
 fn preservation<'a>(
     specification: &'a Specification,
     action: &'a Action,
@@ -104,7 +105,7 @@ fn refute(query: &Query<'_>, solver: &Solver) -> Result<(), Failure> {
     Err(found.map_or_else(undecided, Failure::Refuted))
 }
 
-/// The statement that a model of an obligation would demonstrate.
+/// Describes what is wrong with the specification if `query` is satisfiable.
 fn question(query: &Query<'_>) -> String {
     let sentence = &query.violated.expect("an obligation has a goal").sentence;
     match query.start {
@@ -151,7 +152,8 @@ fn check_initial_states(
     Ok(warnings)
 }
 
-/// Returns a warning unless removing guard `index` makes `action` break the invariant.
+/// Checks that guard `index` is necessary: without it, `action` must break the invariant. Returns a
+/// warning if the guard is unnecessary, or if the solver cannot decide.
 fn check_guard(
     specification: &Specification,
     action: &Action,
@@ -182,7 +184,8 @@ fn check_guard(
     }
 }
 
-/// Whether a query has a model. Small sizes come first, because solvers find such models faster.
+/// Whether `query` is satisfiable. Tries small sorts first, because solvers find small models
+/// faster.
 fn expects_model(query: &Query<'_>, solver: &Solver) -> Result<bool, SolverError> {
     for size in 2..=4 {
         if solver.is_satisfiable(&query.script_of_size(size))? {

@@ -6,12 +6,13 @@ use crate::smt::{NEW, OLD, Script, constant};
 use crate::specification::{Action, Statement};
 use crate::{Element, Specification};
 
-/// A question for a solver: is there a structure with all these features?
+/// A satisfiability query. It asks for a state that matches `start` and falsifies `violated`.
 #[derive(Clone, Copy)]
 pub(crate) struct Query<'a> {
     pub specification: &'a Specification,
     pub start: Start<'a>,
-    /// A statement that must be false. If the query has an action, it must be false afterwards.
+    /// The statement to falsify. If the query has an action, the statement is evaluated in the
+    /// state after that action.
     pub violated: Option<&'a Statement>,
 }
 

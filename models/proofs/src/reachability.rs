@@ -1,5 +1,5 @@
-//! Checks that every action *takes effect* in some run: it is enabled, and changes the state if it
-//! has updates.
+//! Checks that every action *takes effect* in some run. An action with updates takes effect when it
+//! changes the state. An action without updates only needs to be enabled.
 //!
 //! Reachability is undecidable, so this module uses two incomplete methods. A bounded search can
 //! show that an action takes effect. An over-approximation of the reachable states can show that it
@@ -24,7 +24,8 @@ struct Bounds {
     rounds: usize,
 }
 
-/// These bounds suffice for most actions that are declared after the actions that enable them.
+/// The bounds of the first search. One round usually suffices if each action is declared after the
+/// actions that enable it.
 const FIRST: Bounds = Bounds { size: 2, rounds: 1 };
 const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, rounds: 9 }];
 
@@ -99,7 +100,8 @@ impl Runs<'_> {
         self.solver.is_satisfiable(&script.text())
     }
 
-    /// Searches for `action` with `LARGER` bounds. A warning states the largest exhausted bounds.
+    /// Retries the search for `action` with the `LARGER` bounds. If the action is still not
+    /// reached, returns a warning with the largest bounds that were fully searched.
     fn search_further(&self, action: &Action) -> Option<Warning> {
         let solver = &self.solver.within(PATIENCE);
         let (runs, mut exhausted) = (Runs { solver, ..*self }, FIRST);
@@ -117,10 +119,11 @@ impl Runs<'_> {
         })
     }
 
-    /// Declares [`OLD`] as any state in a superset of the states that `live` actions reach.
+    /// Returns a script in which the state [`OLD`] over-approximates the states that are reachable
+    /// using only the `live` actions.
     ///
-    /// These states satisfy the invariant. A relation has gained a tuple only if a live action adds
-    /// to it, and has lost one only if a live action removes from it.
+    /// The state satisfies the invariant. Compared with the initial state, a relation may grow only
+    /// if a live action adds to it. It may shrink only if a live action removes from it.
     fn approximation(&self, live: &[&Action]) -> Script<'_> {
         let mut script = Script::new(self.specification, None);
         script.initial_state(INITIAL);

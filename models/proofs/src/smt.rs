@@ -7,12 +7,13 @@ use itertools::Itertools;
 use crate::specification::{Action, Formula, Kind, Statement, Term, Update};
 use crate::{Element, Specification};
 
-/// The prefix of a relation before the action.
+/// The name prefix for the relations of the state before the action.
 pub(crate) const OLD: &str = "old";
-/// The prefix of a relation after the action.
+/// The name prefix for the relations of the state after the action.
 pub(crate) const NEW: &str = "new";
 
-/// The name of a numbered element. An ordered sort's elements are numbered in ascending order.
+/// The SMT constant for an element of a bounded sort. In an ordered sort, the constants ascend with
+/// `element`.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
     format!("e{sort}.{element}")
 }
@@ -21,7 +22,8 @@ pub(crate) fn variable(number: usize) -> String {
     format!("v{number}")
 }
 
-/// Applies `and` or `or`, which SMT-LIB defines only for two or more operands.
+/// Joins `parts` with `and` or `or`. Zero parts and one part are special cases, because SMT-LIB
+/// requires at least two operands.
 pub(crate) fn joined(operator: &str, parts: impl IntoIterator<Item = String>) -> String {
     match &parts.into_iter().collect_vec()[..] {
         [] => (operator == "and").to_string(),
@@ -99,7 +101,8 @@ impl<'a> Script<'a> {
         self.assume(&self.specification.invariant, state);
     }
 
-    /// Performs an action. A script has at most one such step, and its result is [`NEW`].
+    /// Asserts that `action` is enabled in the state `from`, and defines [`NEW`] as the resulting
+    /// state. Call this at most once per script.
     pub fn last_step(&mut self, action: &Action, from: &str) {
         for &parameter in &action.parameters {
             let (name, sort) = self.binding(parameter);
@@ -113,7 +116,7 @@ impl<'a> Script<'a> {
 
     /// Declares the state `to`, which either equals `from` or results from the action.
     pub fn optional_step(&mut self, action: &Action, from: &str, to: &str) {
-        // No relation has a hyphen in its name.
+        // The hyphen prevents name clashes, because a relation's name cannot contain one.
         let is_taken = format!("{to}-taken");
         self.lines.push(format!("(declare-const {is_taken} Bool)"));
         let mut parameters = Vec::new();
@@ -291,7 +294,8 @@ impl Script<'_> {
         (variable(number), self.specification.variables[number].sort)
     }
 
-    /// Quantifies `body`. With bounded sorts, joins the instances of `body` by `operator` instead.
+    /// Quantifies `body` over `variables`. If the sorts are bounded, expands the quantifier into a
+    /// finite conjunction or disjunction with `operator`.
     fn quantified(
         &self,
         [quantifier, operator]: [&str; 2],

@@ -34,7 +34,8 @@ impl Solver {
     /// z3, with a time limit for each query.
     pub fn z3(limit: Duration) -> Self {
         let arguments = |limit: Duration| {
-            // z3 only polls the soft limit `-t`, and can overrun it. The hard limit `-T` ends z3.
+            // z3 can overrun its soft limit `-t`, which it only polls. The hard limit `-T` kills it
+            // about two seconds later.
             let hard_limit = format!("-T:{}", limit.as_secs() + 2);
             let limit = format!("-t:{}", limit.as_millis().max(1));
             vec!["-in".into(), limit, hard_limit]
@@ -79,7 +80,8 @@ impl Solver {
     }
 
     pub(crate) fn is_satisfiable(&self, script: &str) -> Result<bool, SolverError> {
-        // Solvers skip a command that they reject, so any extra output invalidates the verdict.
+        // Accept only a bare `sat` or `unsat`. If a solver rejects a command, it prints an error
+        // and continues, so its verdict would be about a different script.
         match self.run(&format!("{script}(check-sat)\n"))?.as_str() {
             "sat" => Ok(true),
             "unsat" => Ok(false),
@@ -87,7 +89,8 @@ impl Solver {
         }
     }
 
-    /// The values of quantifier-free formulas in a model of a satisfiable script.
+    /// Finds a model of `script`, which must be satisfiable, and returns the truth value of each of
+    /// `atoms` in that model. The atoms must be quantifier-free.
     pub(crate) fn values(&self, script: &str, atoms: &[String]) -> Result<Vec<bool>, SolverError> {
         if atoms.is_empty() {
             return Ok(Vec::new());
@@ -118,7 +121,7 @@ impl Solver {
         let mut child = command.spawn().map_err(missing)?;
         let mut input = child.stdin.take().expect("the input is a pipe");
         let output = std::thread::scope(|scope| {
-            // If the solver stops reading, its output and its status say why.
+            // Ignore write errors. If the solver stops reading, its output and status say why.
             scope.spawn(move || input.write_all(script.as_bytes()));
             child.wait_with_output().map_err(missing)
         })?;

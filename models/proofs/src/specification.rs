@@ -10,12 +10,12 @@ pub(crate) const ARITY_MAX: usize = 4;
 pub struct Specification {
     pub(crate) sorts: Vec<Sort>,
     pub(crate) relations: Vec<Relation>,
-    /// Each binding has its own entry, so variables never capture each other.
+    /// All variables. Each parameter and quantifier gets fresh entries, which prevents capture.
     pub(crate) variables: Vec<Variable>,
     pub(crate) axioms: Vec<Statement>,
-    /// The assumptions that have no formula, because the actions embody them.
+    /// Informal assumptions that are built into the actions, such as the fault model.
     pub(crate) assumptions: Vec<String>,
-    /// A relation that none of these conditions mentions is initially empty.
+    /// The initial conditions. A relation starts empty unless one of them mentions it.
     pub(crate) initial: Vec<Statement>,
     pub(crate) actions: Vec<Action>,
     pub(crate) properties: Vec<Statement>,
@@ -93,7 +93,8 @@ pub(crate) struct Statement {
     pub formula: Formula,
 }
 
-/// Guards and updates read the state before the action. Removals take effect before additions.
+/// A guarded transition. Its guards and updates are evaluated in the state before the action.
+/// Removals take effect before additions.
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
     pub name: String,
@@ -115,22 +116,22 @@ pub(crate) struct Update {
 }
 
 impl Specification {
-    /// The sentences of the axioms, which a proof assumes.
+    /// The descriptions of the axioms, which a proof assumes.
     pub fn axioms(&self) -> impl Iterator<Item = &str> {
         self.axioms.iter().map(|it| it.sentence.as_str())
     }
 
-    /// The sentences of the axioms, and then of the assumptions that have no formula.
+    /// The descriptions of the axioms, followed by the informal assumptions.
     pub fn assumptions(&self) -> impl Iterator<Item = &str> {
         (self.axioms()).chain(self.assumptions.iter().map(String::as_str))
     }
 
-    /// The sentences of the initial conditions.
+    /// The descriptions of the initial conditions.
     pub fn initial_conditions(&self) -> impl Iterator<Item = &str> {
         self.initial.iter().map(|it| it.sentence.as_str())
     }
 
-    /// The sentences of the properties.
+    /// The descriptions of the properties.
     pub fn properties(&self) -> impl Iterator<Item = &str> {
         self.properties.iter().map(|it| it.sentence.as_str())
     }
@@ -143,7 +144,7 @@ impl Specification {
         })
     }
 
-    /// Removes the guards whose sentences contain `text`, and returns their sentences.
+    /// Removes each guard whose description contains `text`, and returns those descriptions.
     pub fn remove_guards(&mut self, text: &str) -> Vec<String> {
         let guards = self.actions.iter_mut().map(|action| &mut action.guards);
         let removed = guards.flat_map(|all| all.extract_if(.., |it| it.sentence.contains(text)));

@@ -10,11 +10,11 @@ use crate::{Counterexample, SolverError};
 pub struct Proof {
     /// The number of actions. Each is enabled in some state that satisfies the invariant.
     pub actions: usize,
-    /// The number of actions that take effect in some run. Each other action has a [`Warning`].
+    /// The number of actions shown to take effect in some run. The rest each get a [`Warning`].
     pub reached: usize,
     /// The number of conjuncts of the invariant.
     pub conjuncts: usize,
-    /// The number of queries that the solver refuted.
+    /// The number of proof obligations that the solver discharged.
     pub obligations: usize,
     /// The number of guards that the proof was shown to need.
     pub guards: usize,
@@ -27,19 +27,19 @@ pub enum Failure {
     /// An obligation is false.
     #[error("{0}")]
     Refuted(Counterexample),
-    /// The solver gave no verdict on the query that the text describes.
+    /// The solver gave no verdict on a query. The string describes the query.
     #[error("{0}\n{1}")]
     Undecided(String, SolverError),
     /// The axioms have no model.
     #[error("The axioms contradict each other.")]
     Contradiction,
-    /// The guards of the action with this name contradict the invariant.
+    /// The named action is never enabled, because its guards contradict the invariant.
     #[error("The action {0} is never enabled.\nIts guards contradict each other or the invariant.")]
     NeverEnabled(String),
-    /// The proof also succeeds without the guard with this sentence.
+    /// The proof does not need one of the guards. The string describes that guard.
     #[error("The properties hold, but their proof does not need this guard: {0}")]
     NeedlessGuard(String),
-    /// The axioms have a model, but not together with the initial conditions.
+    /// The axioms are satisfiable, but no state satisfies both them and the initial conditions.
     #[error("The initial conditions contradict each other or the axioms.")]
     NoInitialState,
     /// Only the initial states are reachable.
@@ -54,7 +54,7 @@ pub enum Failure {
     Unreachable {
         /// The action's name.
         action: String,
-        /// The sentence of a guard that is false whenever the preceding guards hold.
+        /// The description of the blocking guard, which is false whenever the earlier guards hold.
         guard: String,
     },
 }
@@ -103,7 +103,7 @@ pub enum Warning {
     NeedlessGuard {
         /// The action's name.
         action: String,
-        /// The guard's sentence.
+        /// The guard's description.
         guard: String,
     },
     /// The solver could not decide whether the proof needs `guard`.
@@ -112,7 +112,7 @@ pub enum Warning {
     UndecidedGuard {
         /// The action's name.
         action: String,
-        /// The guard's sentence.
+        /// The guard's description.
         guard: String,
         /// The solver's answer.
         error: SolverError,

@@ -78,7 +78,7 @@ property "Mutual exclusion." holds(C) and C != D implies not holds(D)
 invariant "One holder." holds(C) and holds(D) implies C = D
 "#;
 
-/// Without [`ONE_TOKEN`], no node has the token.
+/// A token-passing protocol. No node starts with the token unless [`ONE_TOKEN`] is appended.
 const TOKEN: &str = r#"sort node: M, N
 relation token(node)
 action pass(m: node, n: node)
@@ -154,7 +154,7 @@ fn a_cycle_of_quantifier_alternations_is_refused() {
     );
     let initial = cycle(r#"initially "Membership." exists Q. N in Q"#);
     assert!(initial.contains("a quorum: Membership."), "{initial}");
-    // The solver sees the negation of a property.
+    // A property is negated for the solver, so this `exists forall` becomes a `forall exists`.
     let negated = cycle(r#"property "A last term." exists T. forall S. S <= T"#);
     assert!(
         negated.contains("for each term there is a term: A last term."),
@@ -227,7 +227,8 @@ fn the_assumptions_of_raft_include_its_axiom_and_its_fixed_membership() {
     );
 }
 
-/// An empty `violated` means that all guards must hold.
+/// Asserts that `result` names a guard that contains `violated`. If `violated` is empty, asserts
+/// that the action succeeded.
 fn assert_violates(result: Result<(), &str>, violated: &str) {
     let guard = result.err().unwrap_or_default();
     let is_expected = guard.contains(violated) && guard.is_empty() == violated.is_empty();
@@ -287,7 +288,7 @@ fn disjoint_quorums_violate_the_axiom() {
     assert!(paxos(MAJORITIES, &[0b001]).violated_axiom().is_some());
 }
 
-/// The actions that random runs take, and the statements that they violate.
+/// Performs random runs. Returns the actions that were taken and the statements that were violated.
 fn random_runs(
     specification: &Specification,
     sorts: &[(&str, Vec<Element>)],
@@ -306,7 +307,7 @@ fn random_runs(
                 let (_, elements) = sorts.iter().find(|it| it.0 == *parameter).expect(parameter);
                 arguments.push(elements[below(elements.len())]);
             }
-            // Rare changes of term or ballot let the other actions make progress.
+            // Skip most term and ballot changes, so that the other actions can make progress.
             if ["advance_term", "promise"].contains(action) && below(16) > 0 {
                 continue;
             }
@@ -518,7 +519,7 @@ fn paxos_is_not_proved_without_intersecting_quorums() {
 fn a_timeout_is_a_failure() {
     let result = prove(&parsed(RAFT), &Solver::z3(Duration::from_millis(1)), 1);
     assert!(matches!(result, Err(Failure::Undecided(..))), "{result:?}");
-    // A missing or crashed solver leaves the proof undecided too.
+    // Check that the cause was a timeout, because a missing or crashed solver is also `Undecided`.
     let error = result.unwrap_err().to_string();
     let answers = ["unknown", "timeout", "canceled"];
     assert!(answers.iter().any(|it| error.contains(it)), "{error}");

@@ -1,8 +1,7 @@
-//! Maps the steps of a ledger on two-phase commit to the actions of the abstract two-phase commit.
+//! The refinement mapping from the ledger's steps to the actions of the abstract two-phase commit.
 //!
-//! The ledger is the application of that protocol, so the refinement also checks the application's
-//! duties. A shard takes part in a transaction if it is sent work, even if the commit request
-//! omits it.
+//! The refinement also checks that the ledger uses two-phase commit correctly. For example, every
+//! shard that is sent work counts as a participant, even if the commit request omits that shard.
 
 use quorate::atomic_commit::Decision;
 use quorate::ledger::{Ledger, Message, Output, Record};

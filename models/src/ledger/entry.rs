@@ -125,7 +125,8 @@ impl Declaration for LedgerEntry {
     }
 }
 
-/// The correct ledger and its mutants share a type, so generic code is compiled only once.
+/// Builds the model and its properties. The correct ledger is also wrapped in `Mutated`, so that it
+/// shares one compiled copy of the generic code with its mutants.
 fn claimed<P: Checked>(
     parameters: &All<LedgerEntry>,
     ledger: Mutated<Ledger<P>>,

@@ -82,11 +82,12 @@ pub struct View {
     pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
     /// The transactions that were in doubt at some shard at some time.
     pub prepared: BTreeSet<TransactionId>,
-    /// The transfers that were already acknowledged as committed when the read began.
+    /// The transfers that had been acknowledged as committed when the client requested the balance.
+    /// `None` before that request.
     pub reads: Option<BTreeSet<Ticket>>,
     /// The balances that reads have returned.
     pub balances: BTreeSet<Amount>,
-    /// Whether a balance was withheld because a transaction was in doubt.
+    /// Whether a shard has refused a read because a transaction had locked the account.
     pub was_withheld: bool,
 }
 
@@ -309,7 +310,8 @@ fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
     )
 }
 
-/// All balances, or `None` unless every process is up and flushed, and no shard has pending work.
+/// Returns all balances if the system is quiescent, and `None` otherwise. Quiescent means that
+/// every process is up and no transfer is in progress.
 fn balances<P: AnyLedger>(state: &SystemState<P, Clients>) -> Option<BTreeMap<String, Amount>> {
     let mut balances = BTreeMap::new();
     for process in &state.processes {
@@ -366,7 +368,8 @@ fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
     }
 }
 
-/// No transfer debits the account that is read, so the acknowledged transfers give a lower bound.
+/// Whether each read includes the transfers that were acknowledged before it began. Their sum is a
+/// lower bound on the balance, because no transfer debits the account being read.
 fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
     let Clients { transfers, reads } = model.application();
     let (Some((_, account)), Some(done)) = (reads, &view.reads) else {

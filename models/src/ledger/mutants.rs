@@ -8,7 +8,8 @@ use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
-/// A mutant of the ledger on two-phase commit. The ledger has no rules of its own.
+/// A mutant of the ledger on two-phase commit. The rule type is `()`, because the ledger has no
+/// rules that a mutant can replace.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;

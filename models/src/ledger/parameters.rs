@@ -83,7 +83,8 @@ impl Parameters {
         self.environment.validate(1 + SHARDS)
     }
 
-    /// Whether transfers are expected to be atomic. Three-phase commit needs accurate suspicions.
+    /// Whether transfers are expected to be atomic. Three-phase commit is atomic only if a running
+    /// process is never suspected of having crashed.
     pub fn is_atomic(&self) -> bool {
         let Environment {
             timers, partitions, ..
@@ -108,7 +109,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that need only these parameters and the full search.
+/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -1,8 +1,8 @@
 //! Checks that CheckQuorum deposes a leader only if no quorum has responded for a whole period.
 //!
-//! The property is checked by induction over a leader's steps, so it needs no history. Every step
-//! must preserve this invariant: `heard` has every server that has responded in the current
-//! heartbeat interval, or in the `unanswered` intervals before it.
+//! The check is inductive, so it needs no history variable. Each step of a leader must preserve an
+//! invariant about its set `heard` and its counter `unanswered`. If a server has responded in the
+//! current heartbeat interval or in the previous `unanswered` intervals, then it is in `heard`.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::replicated_log::Timer;
@@ -15,8 +15,10 @@ properties! {
     pub(crate) KEEPS_LEADER = "a leader steps down only after a whole period without a quorum";
 }
 
-/// `responder` is the sender of the step's input, if the input is a response in the leader's term.
-/// `period` is measured in heartbeats.
+/// Whether `step` obeys CheckQuorum: a leader must remember which servers have responded, and may
+/// step down only after `period` heartbeats without a quorum.
+///
+/// If the step receives a response in the leader's term, `responder` is its sender.
 pub(crate) fn keeps_leader<P: AnyLog<Timer = Timer>>(
     step: &ProtocolStep<'_, P>,
     responder: Option<ProcessId>,

@@ -1,4 +1,5 @@
-//! Recognises the steps that exercise features shared by several models' `features.txt`.
+//! Detects whether a step exercises a replicated-log feature, such as compaction or pre-vote. The
+//! feature names come from the models' `features.txt` files.
 
 use itertools::Itertools;
 use quorate::replicated_log::{Entry, Sending, StateMachine};
@@ -6,8 +7,8 @@ use quorate::replicated_log::{Entry, Sending, StateMachine};
 use super::LogState;
 use super::situations::{campaigns_after_pre_votes, installs, waits_for_window};
 
-/// Whether a server's step from `before` to `state` exercises `feature`. Features that depend on
-/// the state machine are recognised by the applications instead.
+/// Whether a server's step from `before` to `state` exercises `feature`. Returns `false` for
+/// features that depend on the state machine, because each model detects those itself.
 pub(crate) fn is_exercised<M: StateMachine, S: LogState<M>>(
     feature: &str,
     before: &S,

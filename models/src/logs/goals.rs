@@ -15,20 +15,22 @@ properties! {
     pub(crate) SERVES = "a settled cluster responds to a new command and a new read";
 }
 
-/// The client that starts after faults end. Its id, ticket and command are unique.
+/// A new client that starts after faults end. No other client uses its id, ticket or command.
 const CLIENT: ClientId = ClientId([0x80; 16]);
 const TICKET: Ticket = 1000;
 const COMMAND: u8 = 200;
 
 type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 
-/// The goals that apply to an instance. Each model chooses the names of the optional goals.
+/// Selects the liveness goals of an instance. An optional goal is checked only if its field gives
+/// it a property name.
 pub(crate) struct Goals<V> {
     /// The number of servers, and the lowest id of a server that may stay down.
     pub servers: (u16, u16),
     pub transfers_end: Option<&'static str>,
     pub reads_end: Option<&'static str>,
-    /// If clients retry: the goal's name, and a test that every client has its response.
+    /// The goal that every retrying client gets a response, as a property name and a predicate.
+    /// `None` if clients do not retry.
     pub retries_end: Option<(&'static str, OfView<V>)>,
 }
 
@@ -77,8 +79,11 @@ fn settled_leader<'a, P: AnyLog>(
     })
 }
 
-/// The client opens a session, writes and reads. It retries only at a new leader, so a refusal or a
-/// lost response stalls it. Two entries suffice to expose a leaked slot in a window of two.
+/// Scripts a client that starts after faults end. It opens a session, writes, and then reads.
+///
+/// The client retries only when a new leader is elected, so a refusal or a lost response shows up
+/// as a liveness violation. Its two log entries also suffice to detect a leaked slot in a
+/// flow-control window of size two.
 fn new_work<P: AnyLog>() -> NewWork<P> {
     fn common<P: AnyLog>(output: &P::Output) -> Output<Register> {
         output.clone().into()
@@ -99,7 +104,8 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// Addresses `request` to the `settled_leader`, unless a leadership transfer would make it refuse.
+/// Returns `request`, addressed to the leader. Returns nothing if there is no settled leader, or if
+/// the leader would refuse the request because it is transferring leadership.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

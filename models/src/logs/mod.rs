@@ -37,7 +37,7 @@ impl<P> AnyLog for P where
 
 /// The part of a server's state that Raft and Multi-Paxos have in common.
 pub(crate) struct Replica<'a, M: StateMachine> {
-    /// Raft's term, or the promised ballot.
+    /// The current term in Raft, or the promised ballot in Multi-Paxos.
     pub term: Term,
     /// The index before the first entry in memory.
     pub begin: Index,
@@ -95,7 +95,7 @@ pub(crate) trait LogState<M: StateMachine> {
     fn entries(&self) -> Vec<&Entry<M::Command>>;
 }
 
-/// `None` if the server is down.
+/// The state of `server`, or `None` if it is down.
 fn replica<P: AnyLog>(server: &Process<P>) -> Option<Replica<'_, Register>> {
     server.state().map(LogState::replica)
 }

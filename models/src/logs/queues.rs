@@ -1,4 +1,5 @@
-//! Checks that a leader's windows and pending reads obey its [`Limits`], so searches stay finite.
+//! Checks that a leader's in-flight messages and pending reads stay within its [`Limits`]. If these
+//! queues grew without bound, a search would never end.
 
 use quorate::replicated_log::{Limits, Register, Sending};
 use quorate_checker::{Growth, Property};

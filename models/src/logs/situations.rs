@@ -1,6 +1,7 @@
 //! Reachability properties for the situations that each instance is meant to cover.
 //!
-//! Without them, an instance would pass vacuously if its bounds excluded its situation.
+//! Without these properties, an instance could pass vacuously because its bounds are too small to
+//! reach the situation.
 
 use itertools::Itertools;
 use quorate::replicated_log::{Register, Sending, StateMachine};
@@ -102,7 +103,8 @@ fn has_session(server: &Server<'_>) -> bool {
     server.applied.sessions.iter().next().is_some()
 }
 
-/// A server compacts only committed entries, so it must have received any snapshot beyond them.
+/// Whether the step installs a snapshot from another server. A server's own snapshots cover only
+/// committed entries, so a snapshot beyond its previous commit index must have been received.
 pub(super) fn installs<M: StateMachine>(before: &Replica<'_, M>, now: &Replica<'_, M>) -> bool {
     now.compacted > before.commit
 }

@@ -10,7 +10,7 @@ pub(crate) struct Bounds {
     pub full: String,
 }
 
-/// The sizes of an instance, given its parameters. A count of 0 is left out.
+/// Builds the text of an instance's bounds, such as "3 servers, 2 terms". Counts of 0 are omitted.
 pub(crate) struct Sizes<'a> {
     parameters: &'a Value,
     brief: Vec<String>,
@@ -37,13 +37,14 @@ impl<'a> Sizes<'a> {
         self.phrase(parameter, noun, |count| count)
     }
 
-    /// Adds a phrase with a count, such as "2 terms".
+    /// Formats a count such as "2 terms", passes it through `phrase`, and adds the result to the
+    /// full text.
     pub fn phrase(self, parameter: &str, noun: &str, phrase: fn(String) -> String) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.note(text.map(phrase))
     }
 
-    /// Adds the terms or ballots that are reserved for the time after stabilisation.
+    /// Adds the number of terms or ballots that may be used only after faults end.
     pub fn left(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, &format!("more {noun}"), |it| {
             it + " after faults end"
@@ -68,7 +69,7 @@ impl<'a> Sizes<'a> {
         self
     }
 
-    /// Adds the faults, the network, the disks and the timers.
+    /// Completes the text by describing the faults, the network, the disks and the timers.
     pub fn bounds(mut self) -> Bounds {
         let parameters = self.parameters;
         self.brief.extend(environment_briefly(parameters));
@@ -89,7 +90,8 @@ impl<'a> Sizes<'a> {
     }
 }
 
-/// An instance's faults, and any assumptions that are stronger than an unreliable network.
+/// Short phrases for the summary line. They list the instance's faults and its simplifying
+/// assumptions, such as FIFO links.
 fn environment_briefly(parameters: &Value) -> Vec<String> {
     let network = parameters["network"].as_str();
     let mut parts = Vec::from_iter(match parameters["any_restarts"] == true {

@@ -1,4 +1,5 @@
-//! The parameters of the Explorer's free play. The page shows each model's remaining limits.
+//! Parameters for free play, the Explorer mode in which a user runs a model with its bounds lifted.
+//! The Explorer displays the few limits that remain.
 
 use quorate_checker::presentation::FreePlay;
 use quorate_system::Environment;
@@ -6,15 +7,18 @@ use serde_json::Value;
 
 /// A bound on terms and ballots. It is so high that no run in the Explorer reaches it.
 pub(crate) const TERMS: u32 = 1_000_000;
-/// The models count requests in one byte.
+/// The maximum number of requests. The models count them in a `u8`.
 pub(crate) const REQUESTS: u8 = u8::MAX;
-/// The limit on operations per client if each step's history check may take exponential time.
+/// The maximum number of operations per client. It is low because the history is checked after
+/// every step, which can take exponential time.
 pub(crate) const OPERATIONS: usize = 16;
 
-/// Each partition is an action, and n processes can be partitioned in 2<sup>n-1</sup>-1 ways.
+/// Partitions are disabled above this many processes. There are 2<sup>n-1</sup>-1 ways to partition
+/// n processes, and each is a separate action.
 const PARTITIONED_MAX: u64 = 9;
 
-/// A model's free-play settings. See [`FreePlay`] for the texts.
+/// A model's settings for running without bounds in the Explorer. [`FreePlay`] documents the three
+/// string fields.
 #[derive(Default)]
 pub(crate) struct Play {
     pub processes: u64,
@@ -37,7 +41,7 @@ impl Play {
             "--crashes {any} --down-max {any} --recovery true --drops {any} --partitions {any} \
              --heals true --link-max 0 --full-links push-out --stabilises false"
         );
-        // A model has only some of these flags.
+        // Set each of these flags only if the model has it.
         for (name, value) in [
             ("framework", "system"),
             ("requests", "orderly"),

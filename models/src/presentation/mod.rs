@@ -48,7 +48,8 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
-/// Builds a presentation from a model's own `flags`. Listings show `instances` first.
+/// Builds a presentation that groups the model's `flags` together with the shared flags.
+/// `instances` names the instances to list first, separated by spaces.
 pub(crate) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],

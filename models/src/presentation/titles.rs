@@ -7,8 +7,9 @@ use itertools::Itertools;
 
 /// Declares a constant with the name of each property, and the list `TITLES` for [`Titles`].
 ///
-/// Programs identify a property by its name, so a name never changes. People see the `title`, or
-/// else the capitalised name. The `reason` is one sentence on why some instances violate it.
+/// A name must never change, because programs use it to identify the property. Reports show the
+/// `title`, which defaults to the capitalised name. The `reason` explains in one sentence why some
+/// instances violate the property.
 macro_rules! properties {
     ($(
         $(#[$doc:meta])* $visibility:vis $constant:ident = $name:literal
@@ -54,8 +55,8 @@ impl Title {
 /// The titles of one model.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
-    /// Model-specific reasons, which take precedence. Each key is a property name. The model's name
-    /// as a key sets the default for all other properties.
+    /// Explanations of expected violations, as (property name, reason). They override the reasons
+    /// in `lists`. An entry keyed by the model's name is the default for all other properties.
     reasons: &'static [(&'static str, &'static str)],
     texts: OnceLock<(String, String)>,
 }
@@ -76,7 +77,8 @@ impl Titles {
         }
     }
 
-    /// The titles and the reasons in the released format of `Presentation`.
+    /// Formats the titles and the reasons as `Presentation` expects them: each name on one line,
+    /// and its text indented on the next.
     pub(super) fn texts(&self) -> (&str, &str) {
         let (titles, reasons) = self.texts.get_or_init(|| {
             let all = || self.lists.iter().copied().flatten().unique_by(|it| it.name);

@@ -16,7 +16,8 @@ pub(crate) mod settles;
 pub(crate) use restarts::Restarts;
 pub(crate) use settles::Settles;
 
-/// The evaluator enumerates quorums, and pairs of them for the axioms.
+/// The maximum number of voters with `--refinement`. It is low because the evaluator enumerates all
+/// quorums, and all pairs of quorums when it checks the axioms.
 const VOTERS_MAX: u16 = 11;
 
 /// The parameters of the refinement check.
@@ -56,8 +57,10 @@ pub(crate) fn evaluator(text: &str, fixed: &[(&str, Vec<Element>)]) -> Evaluator
     Evaluator::new(specification, fixed)
 }
 
-/// All subsets of `members` with `size` elements, as bit masks. They are computed without the
-/// protocol's `is_quorum`, so a wrong quorum in the protocol violates a guard.
+/// All subsets of `members` with `size` elements, as bit masks.
+///
+/// This deliberately avoids the protocol's `is_quorum`, so that a bug there violates a guard of the
+/// abstract protocol.
 pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
     let sets = members.iter().combinations(size);
     sets.map(|set| set.into_iter().map(|member| 1 << member).sum())

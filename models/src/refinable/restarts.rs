@@ -1,4 +1,5 @@
-//! Defines the flag `--any-restarts` for protocols that increment no counter when they recover.
+//! Defines the flag `--any-restarts`, which removes the bound on restarts. It suits only protocols
+//! that increment no counter on recovery, because such a counter would grow without bound.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -16,7 +17,8 @@ pub(crate) struct Restarts {
 }
 
 impl Restarts {
-    /// `has_liveness` says whether the other parameters come with a liveness property.
+    /// Checks that the other parameters allow `--any-restarts`. `has_liveness` is true if they
+    /// enable a liveness property.
     pub(crate) fn validate(
         &self,
         framework: Framework,

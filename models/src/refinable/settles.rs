@@ -1,4 +1,5 @@
-//! Defines `--settles`, which checks liveness starting at each tuple (a state without messages).
+//! Defines `--settles`, which checks liveness once the network becomes synchronous. The check
+//! starts from every reachable state, and groups states that differ only in their messages.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -25,7 +26,8 @@ pub(crate) struct Settles {
 }
 
 impl Settles {
-    /// `needs` lists the model's own requirements. Each `bool` is true if its requirement is unmet.
+    /// Checks that the other parameters allow `--settles`. `needs` adds the model's own
+    /// requirements, as pairs `(is_unmet, required_flags)`.
     pub(crate) fn validate(
         &self,
         (framework, environment): (Framework, &Environment),

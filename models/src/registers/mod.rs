@@ -30,7 +30,8 @@ pub(crate) mod spent;
 use parameters::Parameters;
 use spent::has_written;
 
-/// The register that all clients use. One suffices, because decrees are independent.
+/// The register that all clients use. One suffices, because each register runs an independent Paxos
+/// instance.
 pub const KEY: Key = 'x';
 
 /// Write-once registers, or one of their mutants.
@@ -62,8 +63,8 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether a Decision would have no effect on this node. Any node that knows the chosen value
-    /// responds with a Decision, however late the request arrives.
+    /// Whether `node` would ignore a `Decision`. This matters for discarding the node's old
+    /// requests, because a peer that knows the chosen value answers even those with a `Decision`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -74,7 +75,8 @@ impl Clients {
     }
 }
 
-/// The round of a node's next campaign in a decree, or `None` if it is not waiting to retry.
+/// The round of the next ballot that `node` would start in this Paxos instance. `None` unless its
+/// proposer is waiting to retry.
 pub(crate) fn next_round(node: ProcessId, decree: &Decree<Value>) -> Option<u64> {
     let paxos::State::Proposer(proposer) = decree.role(Role::Proposer) else {
         return None;
@@ -184,7 +186,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
         };
         match message {
             paxos::Message::Decision { .. } => !self.decisions,
-            // A node without clients does not need the votes.
+            // Without `decisions`, only a node with a client needs to learn from `Accepted`.
             paxos::Message::Accepted { .. } => !self.decisions && !self.is_asked(envelope.to),
             _ => false,
         }
@@ -219,8 +221,10 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A node that is not waiting for votes may still receive its read request. Once the read is
-    /// answered or lost in a crash, the client does not repeat it at that node.
+    /// A read's messages can be obsolete only after the client has invoked the read.
+    ///
+    /// The node's state is not enough to decide this, because a node with no pending read may yet
+    /// receive the request. A client never repeats a read, even if a crash loses it.
     fn is_past_for_view(
         &self,
         _: usize,

@@ -11,7 +11,8 @@ use crate::mutant::{self, Bug, Mutated};
 use crate::register::Value;
 use crate::replication::Key;
 
-/// A mutant of the registers, which have no rules beyond those of Paxos.
+/// A mutant of the registers. The rule type is `()`, because only the underlying Paxos has rules
+/// that a mutant can replace.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
@@ -24,7 +25,8 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// Makes a step's disk writes lazy if the step sends a message that matches `sends`.
+/// If the step sends a message that matches `sends`, turns its forced writes into lazy ones. The
+/// message can then leave before the writes are durable.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {
@@ -79,7 +81,8 @@ pub const MUTANTS: &[Mutant] = &[
         instance: "buffered",
         bug: Bug::Effects(accepts_lazily),
     },
-    // Clients see no violation: the node that learns the other value has forgotten its client.
+    // This mutant violates agreement but not linearizability. The node that learns the second value
+    // has forgotten its client, so no client sees that value.
     Mutant {
         name: "own-promise-not-awaited",
         summary: "a node sends Prepare before its own promise is durable",

@@ -11,7 +11,7 @@ use crate::replication::Key;
 
 /// The facts that the Explorer shows for a running node.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
-    // Each node runs one Paxos process for each role.
+    // Paxos gives each role of a node its own process id. Map these ids back to the nodes.
     let nodes = protocol.processes() as u16;
     let name = |process: ProcessId| protocol.name(ProcessId(process.0 % nodes));
     let mut facts = Vec::new();

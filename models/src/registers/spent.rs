@@ -1,4 +1,5 @@
-//! Obsolete (spent) messages of registers, whose delivery can no longer have any effect.
+//! Rules for discarding obsolete ("spent") messages of the registers. A message is obsolete once
+//! its delivery can no longer have any effect.
 
 use quorate::paxos::{self, Ballot, Progress};
 use quorate::registers::{Kept, Message, Register, Role};
@@ -17,8 +18,10 @@ pub const PAST: usize = 1;
 /// The number of rules.
 pub const RULES: usize = 2;
 
-/// The sender's condition for a message to be obsolete under a rule. `is_answered_in_vain` says
-/// whether a response with the chosen value would have no effect on the sender.
+/// Whether the sender's state allows `rule` to discard `message` as obsolete.
+///
+/// The receiver may reply with the chosen value. `is_answered_in_vain` must return true only if the
+/// sender would ignore that reply.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -46,7 +49,7 @@ pub fn is_past_for_sender<'a, P: AnyRegisters>(
     }
 }
 
-/// The receiver's condition for a message to be obsolete under a rule.
+/// Whether the receiver's state allows `rule` to discard `message` as obsolete.
 pub fn is_past_for_receiver<P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -88,7 +91,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// Like [`has_passed`], but always true once the node has stored the chosen value.
+/// Whether the node's proposer has permanently left a phase of `ballot` (see [`has_passed`]).
+/// `progress` identifies the phase. Always true once the node has stored the chosen value.
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

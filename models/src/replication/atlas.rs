@@ -95,7 +95,8 @@ const fn row(index: usize) -> Row {
     }
 }
 
-/// Tabulates the asynchronous-network verdicts for the objects of `model` that `checked` covers.
+/// Builds the atlas table for an asynchronous network. The table has a row for each object of
+/// `model` that has a report in `checked`.
 pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
     atlas_table::of_model(model, checked, &|instance| {
         let way = WAYS.iter().find(|way| way.name() == model);
@@ -116,7 +117,8 @@ pub fn table<'a>(
     atlas_table::table(heading, &checked.collect_vec())
 }
 
-/// The failed auxiliary properties, such as checks of reductions. Any failure voids the verdicts.
+/// The names of the auxiliary properties that failed, such as the soundness checks of reductions.
+/// If any failed, the report's other verdicts cannot be trusted.
 pub fn failed_premises(report: &CheckReport) -> Vec<&'static str> {
     let claims = report.properties.iter();
     let premises = claims.filter(|claim| claim.name.parse::<Promise>().is_err());

@@ -1,6 +1,7 @@
 //! The objects and environments of the atlas, and the table of their verdicts.
 //!
-//! Both the `atlas` command and each model's own report use this table, so it runs no model itself.
+//! This module only formats existing reports, and runs no model. Both the `atlas` command and each
+//! model's own report use it.
 
 use std::collections::BTreeMap;
 
@@ -179,10 +180,10 @@ pub struct Surroundings {
     pub flags: &'static str,
     /// Extra bounds for log-based objects, whose state spaces are larger.
     pub of_logs: &'static str,
-    /// Extra clients for local log reads. Sequential consistency is not compositional, so its check
-    /// needs two registers.
+    /// An extra workload for the Raft log with local reads. It uses two registers, because
+    /// sequential consistency can hold for each register and still fail for the pair.
     pub of_local_reads: &'static str,
-    /// Bounds for registers that each use one Paxos decree.
+    /// Extra bounds for the write-once registers on Paxos.
     pub of_decrees: &'static str,
 }
 
@@ -221,7 +222,7 @@ pub const ENVIRONMENTS: [Surroundings; 4] = [
     },
 ];
 
-/// The indices of the asynchronous and the partitioned environment.
+/// The indices in `ENVIRONMENTS` of the asynchronous network and the permanent partition.
 pub const ASYNCHRONOUS: usize = 1;
 pub const CUT: usize = 2;
 
@@ -232,8 +233,8 @@ pub struct Checked<'a> {
     pub report: &'a CheckReport,
 }
 
-/// Tabulates the asynchronous-network verdicts for the objects of `model` that `reports` covers.
-/// `delays` counts the message delays of an instance.
+/// Builds the atlas table for an asynchronous network. The table has a row for each object of
+/// `model` that has a report in `reports`. `delays` counts the message delays of an instance.
 pub fn of_model(
     model: &str,
     reports: &[CheckReport],
@@ -257,7 +258,8 @@ pub fn of_model(
     }]
 }
 
-/// The strongest consistency models that hold, or the weakest that are violated.
+/// Returns the consistency models whose verdict equals `holds`, omitting verdicts that follow from
+/// another one. This leaves the strongest models that hold, or the weakest that are violated.
 fn extremes(
     report: &CheckReport,
     holds: bool,
@@ -309,14 +311,15 @@ pub fn steps(property: &PropertyReport) -> usize {
     run.map_or(0, |run| run.steps.len())
 }
 
-/// The report on `promise`. `None` if `promise` does not apply, or a checked guarantee implies it.
+/// The report on the guarantee `promise`, or `None` if it was not checked. A guarantee is skipped
+/// if it does not apply, or if a checked guarantee implies it.
 pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
     let mut properties = report.properties.iter();
     properties.find(|property| property.name == promise.name())
 }
 
-/// Whether the search has shown that `promise` holds. A stronger consistency model does not count,
-/// because `promise` may not be defined for these objects.
+/// Whether the search has shown that `promise` holds. A consistency model is never inferred from a
+/// stronger one, because the weaker model may be undefined for this type of object.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
@@ -445,14 +448,15 @@ struct Line<'a> {
     states: usize,
     /// The guarantees that hold.
     keeps: Vec<&'static str>,
-    /// Maps each guarantee outside `keeps` to its shortest counterexample's length (0: undecided).
+    /// The length of a shortest counterexample for each violated guarantee. An undecided guarantee
+    /// is listed with length 0.
     breaks: BTreeMap<&'static str, usize>,
     /// The guarantees without a verdict.
     not_defined: Vec<&'static str>,
     /// The reason for each entry of `not_defined`.
     reasons: BTreeMap<&'static str, &'static str>,
-    /// The arguments of `cargo models explore`, which shows the runs.
+    /// The arguments to pass to `cargo models explore` to view the counterexamples.
     explore: Vec<String>,
-    /// The Explorer's address of a shortest counterexample for each violated guarantee.
+    /// For each violated guarantee, a link that opens a shortest counterexample in the Explorer.
     runs: BTreeMap<&'static str, &'a str>,
 }

@@ -62,12 +62,13 @@ impl AddedCommand for CapCommand {
     }
 }
 
-/// The attacks on an object, or on a mutant.
+/// The results of all attacks on one object or mutant. An attack partitions the network, writes on
+/// one side, and then reads on the other.
 #[derive(Debug)]
 pub struct Attacks {
     /// The name of the object or mutant.
     pub name: &'static str,
-    /// The attacks.
+    /// One result for each choice of partition, writer and reader.
     pub attacks: Vec<Attack>,
 }
 
@@ -108,7 +109,8 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// Whether some attack violated neither availability nor linearizability, or was inconclusive.
+    /// Whether some attack found no violation. Either it was inconclusive, or the object stayed
+    /// both available and linearizable, contrary to the CAP theorem.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.given_up.is_none())
@@ -132,10 +134,12 @@ struct AttacksLine<'a> {
     misses: Option<&'a RunReport>,
 }
 
-/// The mutants that write forever while a client waits, and so have infinitely many states.
+/// These mutants are skipped because their state spaces are infinite: they keep writing for as long
+/// as a client waits.
 const ENDLESS: [&str; 2] = ["repeated-write-applied", "repeated-write-proposed"];
 
-/// Attacks every object and its mutants, the Raft mutants, and registers with mutated Paxos rules.
+/// Runs the CAP scenarios, and returns the results for the correct objects and for the mutants. The
+/// mutants include those of Raft, and write-once registers with a mutated Paxos rule.
 ///
 /// # Errors
 ///

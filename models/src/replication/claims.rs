@@ -40,10 +40,10 @@ pub fn model<O: Object, P: Replicated<O>>(
         terms_left: scenario.terms_left,
     };
     let promises = Promise::all().filter(|promise| {
-        // Immediate responses imply availability.
+        // Skip availability if immediate responses are expected, because they imply it.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // With asynchronous timers, votes may split forever (`raft split-votes`). The bound on
-        // terms would hide such runs.
+        // Skip the liveness of consensus protocols unless timers are accurate. Votes could split
+        // forever (`raft split-votes`), but the bound on terms would hide such runs.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;
@@ -90,7 +90,8 @@ fn condition<O: Object, P: Replicated<O>>(
             view.satisfies(consistency)
         }),
         Promise::Available => {
-            // A process forgets its requests in a crash, which leaves their outcomes unknown.
+            // A crash erases a process's pending requests, leaving their outcomes unknown. A
+            // response is therefore required only for requests that the process remembers.
             let crashes = clients.crashes;
             let waits = move |_: &Model<P, O>, state: &State<P, O>, client: usize| {
                 let waiting = state.view.waiting_at(client as u32);
@@ -135,8 +136,9 @@ fn are_equal<O: Object, P: Replicated<O>>(
 /// Fairness: deliverable messages arrive, timers fire, disks flush, and allowed recoveries happen.
 fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Model<P, O>>> {
     let environment = &scenario.environment;
-    // Accurate timers fire only while no message is in flight. Heartbeats therefore disable them
-    // repeatedly, and weak fairness would never force them to fire.
+    // Consensus protocols (`terms > 0`) need strong fairness for timers. An accurate timer is
+    // disabled while any message is in flight, so every heartbeat disables it. Weak fairness would
+    // never force it to fire.
     let strength = match scenario.terms {
         0 => Strength::Weak,
         _ => Strength::Strong,

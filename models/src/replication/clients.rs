@@ -24,15 +24,15 @@ use crate::system::{
 pub struct Clients<O = Registers> {
     /// The kind of the objects.
     pub objects: O,
-    /// The workloads. Each run has one of them.
+    /// The possible workloads. Each run chooses one in its initial state.
     pub workloads: Vec<Workload>,
     /// Whether obsolete messages are discarded.
     pub forgets_spent: bool,
     /// Whether processes crash.
     pub crashes: bool,
-    /// The highest term for campaigns while the network can still partition.
+    /// The highest term in which a process may campaign until the last partition has healed.
     pub terms: u64,
-    /// The number of further terms after the partition.
+    /// The number of additional terms that are allowed after the last partition has healed.
     pub terms_left: u64,
 }
 
@@ -41,9 +41,9 @@ pub struct Clients<O = Registers> {
 pub struct View<O: Object = Registers> {
     /// The index of this run's workload in `Clients::workloads`.
     pub workload: usize,
-    /// The operations. A client's session is its number in the workload.
+    /// The operations so far. A client's session id is its index in the workload.
     pub history: History<O::Asked, O::Told>,
-    /// The clients that wait for a response, by process and ticket.
+    /// Maps each pending request, identified by process and ticket, to the client that sent it.
     pub waiting: BTreeMap<(ProcessId, Ticket), Session>,
     /// The ticket of the last request to each process.
     pub tickets: BTreeMap<ProcessId, Ticket>,
@@ -51,8 +51,10 @@ pub struct View<O: Object = Registers> {
     satisfied: Satisfied,
 }
 
-/// Caches one bit for each model of [`Consistency::ALL`]. The cache is derived from the history, so
-/// comparisons ignore it, and a change of the history resets it.
+/// Caches which models of [`Consistency::ALL`] the history satisfies, one bit per model.
+///
+/// Equality and hashing ignore the cache. A clone starts with an empty cache, because a view is
+/// cloned before its history is changed.
 #[derive(Default)]
 struct Satisfied(OnceLock<u32>);
 
@@ -74,7 +76,7 @@ impl Hash for Satisfied {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// A step budget that suffices for the history of any model.
+/// The step limit for a consistency check. Histories in models are too short to reach it.
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
 impl<O: Object> View<O> {
@@ -96,7 +98,7 @@ impl<O: Object> View<O> {
             let operations = self.history.operations();
             let models = Consistency::ALL.into_iter().enumerate();
             let satisfied = models.filter(|(_, model)| {
-                // Inapplicable models are never queried, so their value does not matter.
+                // A model that does not apply is recorded as `false`. Its bit is never read.
                 let holds = satisfies(*model, &object, operations, BUDGET).unwrap_or(Some(false));
                 holds.expect("the history of a model is small")
             });
@@ -168,8 +170,10 @@ impl<O: Object> Clients<O> {
         its.map(|(session, _)| session).collect()
     }
 
-    /// The lowest ticket of `session` that exceeds every ticket that `process` has seen. Tickets
-    /// are assigned round-robin to a process's clients, so each ticket identifies its client.
+    /// Returns the ticket (request id) for the next request of `session` at `process`.
+    ///
+    /// Tickets at a process must increase. They are dealt round-robin to its clients, so that a
+    /// ticket also identifies its client.
     fn next_ticket(&self, view: &View<O>, process: ProcessId, session: Session) -> Ticket {
         let clients = self.clients_of(view, process);
         let last = view.tickets.get(&process).copied().unwrap_or(0);
@@ -268,7 +272,7 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         process: ProcessId,
         output: &Output<O::Value>,
     ) -> Option<View<O>> {
-        // A response that is repeated changes nothing.
+        // Ignore a duplicate response: its client is no longer waiting.
         let session = *view.waiting.get(&(process, output.ticket))?;
         let mut next = view.clone();
         next.waiting.remove(&(process, output.ticket));
@@ -332,7 +336,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A message is obsolete only if its request has already been submitted.
+    /// A message that belongs to a client request can be obsolete only after the client has
+    /// submitted that request.
     fn is_past_for_view(&self, _: usize, envelope: &Envelope<P::Message>, view: &View<O>) -> bool {
         P::request_of(envelope).is_none_or(|(process, ticket)| {
             let last = view.tickets.get(&process);

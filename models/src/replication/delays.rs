@@ -14,7 +14,7 @@ use super::workload::{Action, Client, Workload};
 use crate::cost::{Counted, cost_when};
 use crate::system::SystemState;
 
-/// The maximum number of message delays, over all processes that a client can use.
+/// The latency of operations in message delays, at the slowest process that a client can use.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Delays {
     /// The delays of a write.

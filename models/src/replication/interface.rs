@@ -49,8 +49,8 @@ pub trait Replication: Copy + Sync + 'static {
     /// Whether processes campaign, in which case the model bounds their terms.
     const CAMPAIGNS: bool = false;
 
-    /// The text of the instances, for
-    /// [`read_placements`](quorate_checker::instances::read_placements).
+    /// The contents of the model's `instances.txt`, which
+    /// [`read_placements`](quorate_checker::instances::read_placements) parses.
     #[doc(hidden)]
     const INSTANCES: &'static str = "";
 
@@ -62,7 +62,7 @@ pub trait Replication: Copy + Sync + 'static {
     /// The mutants.
     fn mutants() -> Vec<MutantSummary>;
 
-    /// Passes the protocol with these parameters, or the named mutant, to a visitor.
+    /// Calls `visitor` with the protocol that `parameters` describe, or with its named mutant.
     ///
     /// # Errors
     ///

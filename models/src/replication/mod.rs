@@ -44,10 +44,10 @@ pub type Key = char;
 /// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// The rule that discards a message once its request has ended.
+/// The index of the rule that discards a message once its client request has finished.
 pub const BY_REQUEST: usize = 0;
-/// The rule that discards a message whose information about copies is already known. The rule
-/// applies only without crashes, because a crash may erase that knowledge.
+/// The index of the rule that discards a message once it carries no news about any replica's copy.
+/// The rule is used only in models without crashes, because a crash can make old news useful again.
 pub const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
@@ -64,7 +64,8 @@ pub trait Replicated<O: Object>:
     + Sync
     + 'static
 {
-    /// The objects that have changed at a running process. `None` if the process holds no copy.
+    /// A running process's copy of the objects, omitting those still in their initial state. `None`
+    /// if the process is not a replica.
     fn copy(&self, process: ProcessId, state: &Self::State) -> Option<BTreeMap<Key, O::Value>>;
 
     /// Whether a running process has received this request and has not yet responded.
@@ -73,22 +74,23 @@ pub trait Replicated<O: Object>:
     /// The process and ticket of the client request that a message belongs to, if any.
     fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
 
-    /// The sender's condition for a message to be obsolete under [`BY_REQUEST`] or [`BY_COPIES`].
-    /// See [`Application::is_past_for_sender`].
+    /// Whether the sender's state allows the message to be discarded as obsolete. `rule` is
+    /// [`BY_REQUEST`] or [`BY_COPIES`]. See [`Application::is_past_for_sender`].
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Self::Message>,
         sender: Knowledge<'_, Self>,
     ) -> bool;
 
-    /// The receiver's condition for an obsolete message. See [`Application::is_past_for_receiver`].
+    /// Whether the receiver's state allows the message to be discarded as obsolete. See
+    /// [`Application::is_past_for_receiver`].
     fn is_past_for_receiver(
         rule: usize,
         envelope: &Envelope<Self::Message>,
         receiver: Knowledge<'_, Self>,
     ) -> bool;
 
-    /// The facts of a process that is up: see [`Application::facts`].
+    /// The facts that the Explorer shows for a running process. See [`Application::facts`].
     fn facts(&self, me: ProcessId, state: &Self::State, durable: &Self::Durable) -> Vec<Fact>;
 
     /// The term of the campaign that this timer would start, if any.
@@ -96,12 +98,12 @@ pub trait Replicated<O: Object>:
         None
     }
 
-    /// Whether a message brings a write to a replica: the predicate `update` of `features.txt`.
+    /// Whether the message carries a write to a replica. `features.txt` calls this test `update`.
     fn is_update(_message: &Self::Message) -> bool {
         false
     }
 
-    /// Whether a timer begins a hinted handoff: the predicate `handoff`.
+    /// Whether the timer starts a hinted handoff. `features.txt` calls this test `handoff`.
     fn is_handoff(_timer: &Self::Timer) -> bool {
         false
     }

@@ -17,13 +17,13 @@ use crate::register;
 
 /// A kind of object.
 pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
-    /// A write.
+    /// The argument of a write operation.
     type Write: Data + Send + Sync;
     /// The value that a read returns. The default is the initial value.
     type Value: Data + Default + Send + Sync;
-    /// A request, in a history.
+    /// A request, as a history records it.
     type Asked: Clone + Debug + Eq + Hash + Send + Sync;
-    /// A response, in a history.
+    /// A response, as a history records it.
     type Told: Clone + Debug + Eq + Hash + Send + Sync;
     /// The object's sequential behaviour.
     type Specification: Specification<Request = Self::Asked, Response = Self::Told>;
@@ -34,7 +34,7 @@ pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
     /// The object's sequential behaviour.
     fn specification() -> Self::Specification;
 
-    /// An action that changes an object.
+    /// Returns an example of an update that this kind of object supports.
     fn change() -> Action {
         let changes = [Action::Write(1), Action::Increase(1), Action::Add('a')];
         let mut its = changes
@@ -156,7 +156,8 @@ impl Object for WriteOnceRegisters {
     }
 }
 
-/// Counters. The nth change uses the nth power of two, so a sum identifies the changes in it.
+/// Counters. Each update adds or subtracts a different power of two, so a read reveals which
+/// updates it includes.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Counters;
 

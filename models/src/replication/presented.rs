@@ -10,10 +10,12 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, Sizes, TERMS, T
 
 pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
 
-/// The operations per client for read/write registers, whose histories are quick to check.
+/// Read/write registers allow more operations per client in the Explorer than other objects,
+/// because their histories are quick to check.
 const REGISTER_OPERATIONS: usize = 64;
 
-/// Adds the flags of a [`Scenario`](super::scenario::Scenario), the bounds and free play.
+/// Builds a replication protocol's presentation. Besides `flags`, it has the flags of
+/// [`Scenario`](super::scenario::Scenario), the text of the bounds, and the Explorer's settings.
 pub(super) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],
@@ -36,7 +38,7 @@ pub(super) fn plain() -> Presentation {
     new(&PLAIN, &[], "")
 }
 
-/// Only the write-once registers, which run on Paxos and have rounds, have the flag `--nodes`.
+/// Recognises the write-once registers by `--nodes`, which no other replication model has.
 fn is_write_once(parameters: &Value) -> bool {
     parameters["nodes"].is_number()
 }
@@ -71,14 +73,15 @@ fn free_play(about: &About, parameters: &Value) -> FreePlay {
     let (operations, count): (&[&str], _) = match parameters["objects"].as_str() {
         Some("set") => (&["+xa", "rx", "+xb", "-xa", "rx", "-xb"], OPERATIONS),
         Some("counter") => (&["+x", "rx", "-x", "rx"], OPERATIONS),
-        // The clients move on to other registers.
+        // Each register can be written only once, so the clients use several registers.
         _ if is_write_once(parameters) => (
             &["wx", "rx", "wy", "ry", "wz", "rz", "wv", "rv"],
             OPERATIONS,
         ),
         _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
     };
-    // Other instances may expect guarantees that hold only for their own short workloads.
+    // Only the default instance gets long workloads. The guarantees of another instance may hold
+    // only for its own short workloads.
     if about.instance == "default" {
         let client = |process: usize| {
             let own = operations.iter().cycle().skip(2 * process).take(count);

@@ -25,7 +25,7 @@ pub enum Promise {
     SameAtEveryMoment,
 }
 
-/// The title of each promise, by its [name](Promise::name).
+/// The display title of each guarantee, keyed by its [name](Promise::name).
 #[rustfmt::skip]
 pub(super) const TITLES: &[Title] = &[
     Title::of("linearizable").title("Linearizability"),

@@ -19,9 +19,11 @@ use crate::presentation::{Group, Titles};
 
 /// Implements [`Replication`] from a module's `parameters` and `mutants`, and the given constants.
 ///
-/// A protocol with one kind of object names that kind and its published rules. A protocol whose
-/// parameters choose the kind names a function with the signature of [`Replication::show`]. The
-/// `reason` says why the protocol violates consistency models.
+/// There are two forms. If the protocol has one kind of object, pass that kind as `objects` and the
+/// correct rules as `published`. If the parameters choose the kind, pass `show`, a function with
+/// the signature of [`Replication::show`].
+///
+/// `reason` explains why the protocol violates some consistency models.
 macro_rules! replication {
     ($type:ident in $module:ident, objects: $objects:expr, published: $published:expr;
      $($rest:tt)*) => {
@@ -217,9 +219,9 @@ fn show_state_based<V: Visitor>(
     }
 }
 
-/// The rules of the named mutant, for a CRDT other than a set.
+/// Returns the named mutant's replacement rules, for use with a CRDT other than a set.
 ///
-/// The mutants are declared for sets, and only those that replace a rule apply to other objects.
+/// Fails if the mutant does not replace a rule, because all other kinds of bug work only with sets.
 fn wrong_rules<R: Copy, P: Protocol>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],

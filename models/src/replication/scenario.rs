@@ -67,7 +67,8 @@ pub struct Scenario {
 }
 
 impl Default for Scenario {
-    /// Workloads that distinguish the consistency models, on an asynchronous network. No crashes.
+    /// The default workloads distinguish the consistency models. They run on an asynchronous
+    /// network without crashes.
     fn default() -> Self {
         Self {
             clients: workloads(&WORKLOADS),
@@ -88,7 +89,8 @@ fn workloads(texts: &[&str]) -> Vec<Workload> {
 }
 
 impl Scenario {
-    /// For consensus protocols: few clients, FIFO links, and campaigns at any time up to `terms`.
+    /// A smaller scenario for consensus protocols, with few clients and FIFO links. A process may
+    /// campaign at any time, but only up to term `terms`.
     pub fn of_consensus(terms: u64) -> Self {
         Self {
             clients: workloads(&WORKLOADS_OF_CONSENSUS),
@@ -141,7 +143,8 @@ impl Scenario {
         self.environment.validate(processes)
     }
 
-    /// Checks that `terms` is nonzero if and only if the protocol `campaigns`.
+    /// Validates the bounds on terms. `terms` must be nonzero if the protocol holds elections
+    /// (`campaigns`), and zero otherwise.
     ///
     /// # Errors
     ///

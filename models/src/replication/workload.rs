@@ -33,9 +33,10 @@ pub enum Action {
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds a unique amount to a counter. The field is the number of the change, from 1.
+    /// Adds to a counter. The field numbers this update from 1, and determines a unique amount.
     Increase(Value),
-    /// Subtracts a unique amount from a counter. The field is the number of the change, from 1.
+    /// Subtracts from a counter. The field numbers this update from 1, and determines a unique
+    /// amount.
     Decrease(Value),
     /// Adds an element to a set.
     Add(char),

@@ -90,7 +90,7 @@ impl Declaration for SketchesEntry {
     }
 
     fn free_play(_: &About, parameters: &Value) -> FreePlay {
-        // Each round or value adds an action, so their bounds stay small.
+        // Keep the bounds on rounds and values small, because each one adds an action to a state.
         let (fixed, limits) = match &parameters["sketch"] {
             sketch if sketch.get("raft").is_some() => (
                 format!("--rounds {REQUESTS} --values {OPERATIONS}"),

@@ -1,12 +1,13 @@
 //! One-page textbook sketches of protocols, checked unchanged against the properties of the real
 //! protocols. The sketches are not reference implementations.
 //!
-//! Each sketch is transcribed rule for rule, with both readings where the text is ambiguous. A call
-//! is a request and a response, and the caller waits without a timeout. Nothing is durable.
+//! Each sketch is transcribed rule for rule. Where the text is ambiguous, both interpretations are
+//! modelled. A method call becomes a request and a response, and the caller waits without a
+//! timeout. Nothing is durable.
 //!
-//! * [`two_phase_commit`]: a coordinator that calls one participant after the other.
-//! * [`raft`]: votes without a term, and logs that are replaced.
-//! * [`paxos`]: acceptors that compare with one number, and proposers that take any value.
+//! * [`two_phase_commit`]: the coordinator calls the participants one at a time.
+//! * [`raft`]: a vote is not tied to a term, and a received log replaces the node's own.
+//! * [`paxos`]: an acceptor stores only one ballot, and a proposer may ignore accepted values.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -82,8 +83,9 @@ pub trait Sketch: Sized {
     fn timers(&self, state: &Self::State) -> Vec<Self::Timer>;
 }
 
-/// A sketch as a [`Protocol`]. A crash erases everything except a process's start count. Like a
-/// connection, the count lets the process recognise responses to calls made before a crash.
+/// Adapts a sketch to [`Protocol`]. A crash erases everything except the number of times that the
+/// process has started. This number acts as a connection id: it lets the process ignore responses
+/// to calls that it made before the crash.
 #[derive(Clone, Copy, Debug)]
 pub struct Volatile<S>(pub S);
 
@@ -107,7 +109,7 @@ impl<T: Debug> Debug for Up<T> {
 pub struct CallId {
     /// How many times the caller had started when it made the call, counted from 1.
     pub start: u8,
-    /// The number of the call since that start, from 1.
+    /// The call's sequence number. It begins again at 1 whenever the caller restarts.
     pub number: u8,
 }
 

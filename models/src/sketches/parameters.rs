@@ -9,7 +9,8 @@ use crate::system::{Environment, PROCESSES_MAX};
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Participants {
-    /// The methods are empty, as printed, so the result of `prepare` counts as No.
+    /// The methods have empty bodies, as in the textbook. `prepare` returns nothing, which counts
+    /// as a No vote.
     Empty,
     /// Participants vote according to their state, as the sketch's comments describe.
     Voting,
@@ -25,17 +26,19 @@ pub enum Peers {
     All,
 }
 
-/// Two interpretations of the number with which an acceptor compares ballots.
+/// The sketch's acceptor compares each incoming ballot with one stored number. These are the two
+/// interpretations of that number.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compares {
-    /// The ballot of the accepted value: a promise changes nothing.
+    /// The number is the last accepted ballot, so promises are not recorded.
     Accepted,
-    /// The promised ballot. The comparison is strict, so the acceptor rejects that ballot's Accept.
+    /// The number is the last promised ballot. Only strictly higher ballots pass, so the acceptor
+    /// rejects the `Accept` of the very ballot that it has promised.
     Promised,
 }
 
-/// A sketch, in one of its readings.
+/// A sketch, with the chosen interpretation of its ambiguous text.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Which {

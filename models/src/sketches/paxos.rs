@@ -34,7 +34,7 @@ pub struct Paxos {
     pub proposers: u16,
     /// The number of acceptors. Their ids follow the proposers' ids.
     pub acceptors: u16,
-    /// The number that an acceptor compares with.
+    /// Whether an acceptor compares requests with its accepted or its promised ballot.
     pub compares: Compares,
 }
 
@@ -120,7 +120,8 @@ pub enum Message {
 pub enum Request {
     /// Prepare a ballot of this round.
     Prepare(u64),
-    /// Proposes the value if it is the proposer's own or came in a promise. The sketch allows both.
+    /// Proposes this value. The sketch allows the proposer's own value or any value returned in a
+    /// promise. Other values are ignored.
     Propose(Value),
 }
 
@@ -128,7 +129,8 @@ pub enum Request {
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Chosen(pub Value);
 
-/// Formats a part of a run, with values shown as letters.
+/// Formats a message, request, output or state, showing its values as letters. Returns `None` if
+/// `part` needs no special formatting.
 fn in_letters(part: &dyn Any) -> Option<String> {
     let letter = |value: &Value| Letter((*value).into());
     let letters =
@@ -402,7 +404,8 @@ pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
         ),
     ];
     let environment = &parameters.environment;
-    // A set network keeps each message that was ever sent.
+    // These properties read the message history from the network. Only a set network without losses
+    // keeps every message that was ever sent.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(
@@ -435,7 +438,8 @@ pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
     claimed(parameters, sketch, application, properties)
 }
 
-/// The proposals of all ballots. A set network keeps each message that was ever sent.
+/// The proposals in the network's `Accept` messages. On a set network these are all proposals ever
+/// made, because delivery does not remove a message.
 fn proposed(state: &ModelState) -> BTreeSet<(Ballot, Value)> {
     let sent = state.network.in_flight();
     let accepts = sent.filter_map(|envelope| match envelope.message {
@@ -489,7 +493,8 @@ fn promises_grow(_: &Model, state: &ModelState, _: &Action<Processes>, next: &Mo
     })
 }
 
-/// No response in flight depends on volatile state.
+/// Whether every response in flight is backed by durable state. The sketch persists nothing, so any
+/// `Promise` or `Accepted` is a violation.
 fn answers_nothing(_: &Model, state: &ModelState) -> bool {
     state.network.in_flight().all(|envelope| {
         !matches!(

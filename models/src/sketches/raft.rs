@@ -1,11 +1,16 @@
-//! A sketch of Raft. A node that times out requests votes from its peers in turn. With enough
-//! votes, it becomes leader and sends its whole log once. A node grants its vote if the term is
-//! newer than its own and it has never voted. It neither adopts the term nor resets its vote. Any
-//! node, even a leader, replaces its log with a received one unless its own term is higher. No
-//! leader steps down, and no entry is committed.
+//! A sketch of Raft.
 //!
-//! The printed sketch never appends an entry, so log properties hold vacuously. If commands are
-//! enabled, a leader appends each command and resends its log.
+//! A node that times out asks its peers for votes, one at a time. With enough votes, it becomes
+//! leader and sends its whole log once.
+//!
+//! A node grants its vote if it has never voted and the candidate's term is newer than its own. The
+//! voter does not adopt that term, and never resets its vote.
+//!
+//! A received log replaces the receiver's log unless the receiver's term is higher. This applies
+//! even to a leader. No leader steps down, and no entry is committed.
+//!
+//! The textbook's version never appends an entry, so the log properties would hold vacuously. This
+//! model therefore adds optional commands: a leader appends each one and resends its log.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +35,7 @@ use crate::system::{Application, Envelope, Process, System, SystemState};
 pub struct Raft {
     /// The number of nodes.
     pub nodes: u16,
-    /// The nodes that a node calls.
+    /// Whether a node's list of peers includes the node itself.
     pub peers: Peers,
 }
 
@@ -182,7 +187,7 @@ impl Raft {
         effects: Outside<'_>,
     ) {
         match self.peers(me).get(usize::from(peer)) {
-            // A node that is its own peer replaces its log with itself.
+            // Skip the call to the node itself, which would leave its log unchanged.
             Some(sent) if *sent == me => self.send_append_entries(me, state, peer + 1, effects),
             Some(sent) => {
                 state.call = Some(Call::Append { peer });
@@ -195,7 +200,7 @@ impl Raft {
     }
 }
 
-/// `vote`: whether the node grants its vote.
+/// Handles a vote request, and returns whether the vote is granted.
 fn vote(state: &mut State, term: Term, candidate: ProcessId) -> bool {
     let grants = term > state.term && state.voted_for.is_none();
     if grants {
@@ -204,7 +209,7 @@ fn vote(state: &mut State, term: Term, candidate: ProcessId) -> bool {
     grants
 }
 
-/// `append_entries`: whether the node replaces its log.
+/// Handles a received log, and returns whether it replaced the node's own log.
 fn append_entries(state: &mut State, term: Term, log: Vec<Entry>) -> bool {
     let takes = term >= state.term;
     if takes {
@@ -306,7 +311,7 @@ impl Sketch for Raft {
 pub struct Clients {
     nodes: u16,
     commands: u8,
-    /// The highest term that a node campaigns in: a model bound.
+    /// The model's bound on terms. No node campaigns in a higher term.
     terms: Term,
 }
 
@@ -403,7 +408,7 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         ),
         Property::holds(LOG_MATCHING, Condition::always(logs_match)),
     ]);
-    // In one term there is nothing to compare.
+    // With only one term, this property would hold trivially.
     if parameters.rounds > 1 {
         properties.push(Property::holds(
             LOG_TERMS_GROW,
@@ -411,7 +416,7 @@ pub fn model(parameters: &Parameters, peers: Peers) -> Claimed<Model> {
         ));
     }
     if parameters.values > 0 {
-        // The sketch has no commit index.
+        // The sketch has no commit index, so no state satisfies this property.
         properties.push(Property::holds(COMMITS, Condition::sometimes(|_, _| false)));
     }
     let properties = properties.into_iter().map(without_network).collect();
@@ -422,7 +427,8 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
     state.view.leaders.iter().map(|(term, _)| term).all_unique()
 }
 
-/// No response in flight reports a granted vote or a replaced log, both of which are volatile.
+/// Whether the message is backed by durable state. The sketch persists nothing, so any response
+/// that reports a granted vote or a replaced log is a violation.
 fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
     !matches!(
         envelope.message,
@@ -430,13 +436,15 @@ fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process
     )
 }
 
-/// A node's term must not decrease, even in a crash, which erases a volatile term.
+/// Whether the step keeps or raises the node's term. A crash erases the term, so a crashed node
+/// counts as having term 0.
 fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
     term(before) <= term(now)
 }
 
-/// Only a crash resets a vote, so only a server that has not voted yet can grant one.
+/// Whether a leader exists or might still be elected. Only a crash resets a vote, so elections are
+/// stuck once every node is up, has voted, and has no call pending.
 fn can_elect(_: &Model, state: &ModelState) -> bool {
     let mut processes = state.processes();
     processes.any(|(_, process)| {

@@ -48,7 +48,7 @@ pub enum Coordinator {
     Idle,
     /// A method of a participant has not returned yet.
     Calling {
-        /// Which of the application's `commit` calls this belongs to, counted from 1.
+        /// The number of the application's commit attempt, counted from 1.
         number: u8,
         /// The method.
         method: Method,
@@ -99,14 +99,14 @@ impl Debug for State {
 pub enum Message {
     /// A call to a participant, made during the application's call of `commit`.
     Call {
-        /// Which of the application's `commit` calls this belongs to, counted from 1.
+        /// The number of the application's commit attempt, counted from 1.
         number: u8,
         /// The method.
         method: Method,
     },
     /// The return of a call, with its result.
     Return {
-        /// Which of the application's `commit` calls this belongs to, counted from 1.
+        /// The number of the application's commit attempt, counted from 1.
         number: u8,
         /// The method.
         method: Method,
@@ -122,7 +122,7 @@ pub enum Request {
     Work,
     /// Asks a participant to abort its work, unless it has voted.
     GiveUp,
-    /// Calls the coordinator's `commit`. The field numbers the application's calls.
+    /// Calls the coordinator's `commit`. The field is the attempt number, counted from 1.
     Commit(u8),
 }
 
@@ -286,7 +286,7 @@ impl Sketch for TwoPhaseCommit {
     }
 }
 
-/// The application. It works at all participants, then calls `commit`.
+/// The application. It gives every participant work, and then calls `commit`.
 #[derive(Clone, Copy, Debug)]
 pub struct Caller {
     sketch: TwoPhaseCommit,
@@ -339,7 +339,7 @@ impl Application<Processes> for Caller {
     }
 }
 
-/// The outputs about the transaction.
+/// What the processes have reported to the application about the single transaction.
 fn told(view: &View) -> Told {
     let told = view.transactions.get(&TRANSACTION);
     told.copied().unwrap_or_default()
@@ -355,7 +355,7 @@ properties! {
         title "A participant that has voted Yes can still commit";
 }
 
-/// The participant that case number `case` checks.
+/// Converts a participant's zero-based index to its process id. Process 0 is the coordinator.
 fn participant(case: usize) -> ProcessId {
     ProcessId(case as u16 + 1)
 }
@@ -396,7 +396,7 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
             Condition::sometimes(|_, state: &ModelState| commits(&state.view)),
         ),
     ];
-    // Participants whose methods are empty never promise.
+    // Participants with empty methods never vote Yes, so this property would be vacuous for them.
     if reading == Participants::Voting {
         let decides = Condition::leads_to(
             usize::from(parameters.members),

@@ -10,7 +10,7 @@ fn explored<const N: usize>(arguments: &str, paths: [&str; N]) -> [String; N] {
     let mut command = command_of(PROGRAM, words(arguments));
     command
         .args(["--address", "127.0.0.1:0"])
-        // Requests to Stateright's server must ignore the proxy. Nothing listens on port 0.
+        // Set an unreachable proxy, to check that requests to Stateright's server bypass it.
         .env("HTTPS_PROXY", "http://127.0.0.1:0")
         .env_remove("NO_PROXY")
         .env_remove("no_proxy");

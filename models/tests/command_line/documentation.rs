@@ -32,7 +32,7 @@ fn the_documented_commands_of_the_checker_work() {
 #[test]
 fn every_documented_command_that_no_test_runs_says_why() {
     for (page, examples) in pages() {
-        // `tools/tutorial` runs every command of this page, in .ci/nightly.
+        // Skip the tutorial, because `tools/tutorial` runs all its commands in `.ci/nightly`.
         if page.ends_with("docs/your-own/tutorial.md") {
             continue;
         }

@@ -773,7 +773,7 @@ fn the_lattice_has_no_arrow_that_a_small_history_refutes() {
         "json",
     ];
     let output = models(&[&["lattice"], &sizes[..]].concat());
-    // These histories are too small to distinguish all models.
+    // Expect exit code 3 (undecided), because such small histories cannot distinguish all models.
     assert_eq!(code(&output), 3, "{output:?}");
     let relations = json_lines(&output);
     assert!(

@@ -33,7 +33,8 @@ fn each_finished_instance_shows_its_verdict() {
     );
 }
 
-/// The first announcement of a search that cannot finish.
+/// Starts a search that is too large to finish, and returns the first line that reports a
+/// violation. Asserts that the search is still running at that point.
 fn announcement(arguments: &str) -> String {
     let arguments = format!("{arguments} --threads 1 --time 100");
     let mut check = Running::start(command_of(PROGRAM, words(&arguments)));

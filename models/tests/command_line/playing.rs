@@ -1,4 +1,4 @@
-//! Tests free play and random runs through the Explorer's API.
+//! Tests random runs through the Explorer's API, mostly in free play (with the bounds lifted).
 
 use serde_json::Value;
 
@@ -8,7 +8,7 @@ use super::serving::Explorer;
 struct End {
     halt: Value,
     state: Value,
-    /// The names of the violated properties that are expected to hold.
+    /// The names of the properties that the run violated unexpectedly.
     violated: Vec<String>,
 }
 
@@ -16,7 +16,7 @@ fn items(list: &Value) -> &[Value] {
     list.as_array().unwrap_or_else(|| panic!("no list: {list}"))
 }
 
-/// `query` selects a model and has the settings of `/api/play`.
+/// Plays a random run, and returns how it ended. `query` is the query string for `/api/play`.
 fn play(explorer: &Explorer, query: &str) -> End {
     let played = explorer.json(&format!("GET /api/play/0?{query}"));
     assert!(played["error"].is_null(), "{query}: {played}");
@@ -114,8 +114,8 @@ fn play_stops_at_the_step_in_which_a_mutant_violates_a_property() {
 #[test]
 fn faults_remain_available_after_more_than_a_byte_can_count() {
     let explorer = Explorer::start("2pc");
-    // After the three election timers, action 3 crashes the first server. While that server is
-    // down, action 2 recovers it.
+    // Crash and recover the first server 300 times. Actions 0 to 2 are the election timeouts, so
+    // the crash is action 3. While the server is down, its recovery is action 2.
     let run = "/3/2".repeat(300);
     let window = explorer.json(&format!(
         "GET /api/window/0{run}?model=raft&play=free&from=600"

@@ -66,7 +66,7 @@ fn bounds_use_the_words_of_each_protocol() {
 #[test]
 fn an_unfinished_search_shows_holds_only_for_a_witness() {
     let command = "check 2pc --instance large --memory 8";
-    // The search has run long enough to satisfy a reachability property.
+    // First confirm that the search runs long enough to satisfy a reachability property.
     let json = report(command);
     let mut properties = json["properties"].as_array().unwrap().iter();
     assert!(properties.any(|p| p["holds"] == true), "{json}");
@@ -88,7 +88,7 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
             let text = printed_in(columns, command);
             let is_copied = |line: &&str| line.contains("cargo models") || line.contains("http");
             for line in text.lines().filter(|line| !is_copied(line)) {
-                // A state may have a word that is wider than the terminal.
+                // A single word in a printed state cannot be wrapped, so it may be too wide.
                 let is_word = !line.trim().contains(' ') && line.starts_with(' ');
                 assert!(
                     line.chars().count() <= columns || is_word,

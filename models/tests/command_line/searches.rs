@@ -24,7 +24,7 @@ fn a_model_is_summarised_before_the_next_one_is_reported() {
     );
     let others = names.filter(|name| !["three-phase-commit", "ledger"].contains(name));
     let except: String = others.map(|name| format!(" --except {name}")).collect();
-    // Another thread could start on the ledger before the last instance of this model ends.
+    // Use one thread. A second thread could start on the ledger before three-phase commit is done.
     let (_, text) = interleaved(&format!("--stop-at-states 100 --threads 1 check{except}"));
     let (before, after) = text.split_once("Three-phase commit: ").expect(&text);
     assert!(

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{PROGRAM, assert_refused, models};
 
-/// An instance that no test can exhaust.
+/// An instance that is too large to search exhaustively during a test.
 const HUGE: &str = "raft --servers 5 --terms 9 --commands 3";
 
 pub struct Explorer {

@@ -9,8 +9,10 @@ use crate::files::Parser;
 /// The extensions of the files that are read in a directory, each optionally followed by `.gz`.
 const EXTENSIONS: [&str; 6] = ["edn", "json", "jsonl", "log", "ndjson", "txt"];
 
-/// The files in which a run stores its history, the most informative first. `test.jepsen` and
-/// `test.fressian` cannot be read, but a run that has no other history must be reported.
+/// The files in which a Jepsen run stores its history, in order of preference.
+///
+/// `test.jepsen` and `test.fressian` cannot be parsed. They are listed so that a run with no other
+/// history causes an error instead of being skipped.
 const HISTORIES: [&str; 7] = [
     "history.edn",
     "history.json",
@@ -24,7 +26,7 @@ const HISTORIES: [&str; 7] = [
 /// The output of Jepsen's checkers.
 const RESULTS: &str = "results.edn";
 
-/// A run's subdirectory that repeats the history key by key.
+/// The subdirectory in which Jepsen stores a second copy of the history, split by key.
 const INDEPENDENT: &str = "independent";
 
 #[derive(Default)]
@@ -32,14 +34,15 @@ pub(super) struct Inputs {
     pub files: Vec<PathBuf>,
     /// A message for each directory that could not be read or has no history.
     pub errors: Vec<String>,
-    /// A message for each file that was skipped, except for the by-products of a run.
+    /// A message for each skipped file. A Jepsen run's own logs and reports are skipped silently.
     pub skipped: Vec<String>,
     /// The canonical paths of `files`.
     found: BTreeSet<PathBuf>,
     /// The canonical paths of the directories that were read.
     visited: BTreeSet<PathBuf>,
-    /// Symbolic links, each with a flag that is set if the link is inside a run. Links are followed
-    /// last, so that a run is reported under its own name and not as `latest`.
+    /// The symbolic links still to follow. The flag is true if the link is inside a Jepsen run's
+    /// directory. Links are followed last, so that a run is reported under its real name instead of
+    /// the link `latest`.
     links: VecDeque<(PathBuf, bool)>,
 }
 
@@ -64,7 +67,8 @@ impl Inputs {
                 continue;
             }
             let (files, errors) = (inputs.files.len(), inputs.errors.len());
-            // An earlier argument may already have covered this directory or a part of it.
+            // If an earlier argument already found a history in this directory, finding no new one
+            // is not an error.
             let is_repeat = {
                 let directory = canonical(path);
                 let next = inputs.found.range(directory.clone()..).next();
@@ -97,7 +101,7 @@ impl Inputs {
                 _ if name == RESULTS || !path.is_file() => return,
                 Some(extension) if !EXTENSIONS.contains(&extension) => return,
                 Some(_) if may_be_history(path) => return self.add(path),
-                // These files are the logs of nodes and the reports of checkers.
+                // Skip node logs and checker reports without a message.
                 Some("log" | "txt") | None => return,
                 Some(_) => "it does not begin with a valid event",
             }
@@ -145,8 +149,8 @@ impl Inputs {
     }
 }
 
-/// Whether a file's first event is valid. A file that cannot be opened also counts, so that its
-/// error is reported.
+/// Whether the file begins with a valid event. Also true if the file cannot be opened, so that the
+/// error is reported later.
 fn may_be_history(path: &Path) -> bool {
     let Ok(file) = fs::File::open(path) else {
         return true;
@@ -164,7 +168,7 @@ fn history_of_run(paths: &[PathBuf]) -> Option<&PathBuf> {
     let has = |name: &str| paths.iter().any(|path| plain_name(path) == name);
     let marks = [RESULTS, "jepsen.log", "test.jepsen", "test.fressian"];
     let is_run = marks.into_iter().any(has) || (has("history.edn") && has("history.txt"));
-    // A run that was interrupted can leave an empty file.
+    // Prefer a non-empty file, because an interrupted run can leave an empty one.
     let is_empty = |path: &PathBuf| path.metadata().is_ok_and(|file| file.len() == 0);
     let best = histories.min_by_key(|path| (is_empty(path), rank(path)));
     best.filter(|_| is_run)

@@ -103,7 +103,7 @@ impl Judging {
         }
     }
 
-    /// Returns whether there was anything to check.
+    /// Checks one file and reports its verdicts. Returns `false` if it had nothing to check.
     fn file(
         &self,
         path: &Path,
@@ -179,7 +179,8 @@ impl Judging {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);
-            // Only the check itself shows whether a model for registers applies.
+            // Skip the search if earlier verdicts imply this one. Register-only models are always
+            // checked, because only the check reveals whether they apply to this history.
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {
@@ -190,7 +191,7 @@ impl Judging {
             report.model(model, holds);
             models.insert(model, holds);
         }
-        // A later verdict can settle an earlier model.
+        // Revisit the undecided models, because a later verdict may imply theirs.
         for model in std::mem::take(&mut models.undecided) {
             let holds = models.implied(model);
             if holds.is_some() {

@@ -224,7 +224,8 @@ impl<'a> Report<'a> {
         });
     }
 
-    /// Ends an answer: prints it as JSON, or adds the hints to its text.
+    /// Finishes reporting one verdict. JSON output gets the whole `answer` here, and text output
+    /// gets only the notes from `hints`. `part` is the object's name and its operation count.
     fn end(&self, part: (Option<&str>, usize), answer: Answer<'_>, hints: &Hints) {
         let initial = (hints.initial.as_ref()).map(|initial| AsEdn(initial).to_string());
         let (effect, violation) = match answer {

@@ -15,8 +15,8 @@ use crate::text::{counted, escaped, escaped_json};
 /// The interval at which the limits are checked.
 const POLL: Duration = Duration::from_millis(20);
 
-/// A progress line appears when nothing has been printed for this long. A long run waits for a
-/// quarter of the elapsed time instead.
+/// A progress line is printed after this long without output. The interval grows to a quarter of
+/// the elapsed time once that is longer.
 const SILENCE: Duration = Duration::from_secs(3);
 
 /// The worker's stack is as large as a typical main thread's, because some searches are recursive.

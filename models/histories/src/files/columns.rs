@@ -16,7 +16,8 @@ const PREAMBLE_MAX: u32 = 1000;
 pub(super) enum Columns {
     /// `history.txt`.
     Table {
-        /// Whether the last event may span lines, because it had an error or came from the nemesis.
+        /// Whether the previous event's text may continue on the next line. Error messages and
+        /// nemesis events can span several lines.
         may_continue: bool,
     },
     /// The text before the first log entry.
@@ -90,8 +91,9 @@ fn has_type(columns: &str) -> bool {
     matches!(second, Some(":invoke" | ":ok" | ":fail" | ":info"))
 }
 
-/// The columns of a log entry, if it is an event. Events come from the logger `jepsen.util` or, in
-/// recent versions, `jepsen.print`. Both also print other messages.
+/// Returns the event text of a log line, or `None` if the line is not an event. Jepsen logs events
+/// through `jepsen.util` or, in recent versions, `jepsen.print`. Both loggers print other messages
+/// too.
 fn logged_event(line: &str) -> Option<&str> {
     let message = line.match_indices('.').find_map(|(at, _)| {
         let (namespace, rest) = line.split_at(at + 1);
@@ -103,7 +105,8 @@ fn logged_event(line: &str) -> Option<&str> {
     })?;
     let message = message.trim_ascii_start();
     let message = message.strip_prefix("- ").unwrap_or(message);
-    // A number and a tab also mark an event, so that a damaged event is reported, not skipped.
+    // Treat any message whose first column is a process number as an event. An event with a damaged
+    // type then causes an error instead of being skipped.
     let is_numbered = || {
         let process = message.split('\t').next();
         process.is_some_and(|process| process.trim().parse::<i64>().is_ok())
@@ -111,8 +114,8 @@ fn logged_event(line: &str) -> Option<&str> {
     (has_type(message) || is_numbered()).then_some(message)
 }
 
-/// Parses an event whose `columns` end at the offset `columns_end`. Also returns whether its last
-/// line has unparsed text.
+/// Parses one event into `fields`. `columns` is a slice of `text` that ends at `columns_end`. The
+/// returned flag is true if the event ends in free text, such as an error message.
 fn event<'a>(
     text: &'a str,
     columns: &'a str,

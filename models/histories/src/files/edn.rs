@@ -288,7 +288,8 @@ fn atom(token: &str) -> Datum {
     }
 }
 
-/// As in Clojure, `12N` equals `12` and `1.50M` equals `1.5M`, but `3.0` does not equal `3`.
+/// Parses and normalises a number, so that equality works as in Clojure. `12N` equals `12` and
+/// `1.50M` equals `1.5M`, but `3.0` does not equal `3`.
 fn number(token: &str) -> Datum {
     let token = token.strip_prefix('+').unwrap_or(token);
     let integer = token.strip_suffix('N').unwrap_or(token);

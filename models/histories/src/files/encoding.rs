@@ -9,7 +9,8 @@ type Input<'a> = Box<dyn BufRead + 'a>;
 /// A gzip file may expand to this many bytes, plus [`EXPANSION_MAX`] times its own size.
 const EXPANSION_FREE: u64 = 64 << 20;
 
-/// Histories have a compression ratio of about 10 to 30. The highest ratio of gzip is about 1,000.
+/// The highest accepted compression ratio. Real histories reach about 10 to 30, whereas a gzip bomb
+/// can reach about 1,000.
 const EXPANSION_MAX: u64 = 200;
 
 /// The first bytes of formats that are recognised but not read, and the advice for each.
@@ -40,7 +41,7 @@ pub(super) fn decoded(input: Input<'_>) -> io::Result<(Input<'_>, Vec<&'static s
     if let Some((_, advice)) = unsupported.find(|(magic, _)| start.starts_with(magic)) {
         return Err(io::Error::other(format!("the file is {advice}")));
     }
-    // Without a byte order mark, the zero byte of an ASCII character reveals UTF-16.
+    // Detect UTF-16 by its byte order mark, or by the zero bytes in two leading ASCII characters.
     let unit: fn([u8; 2]) -> u16 = match start[..] {
         [0xff, 0xfe, ..] | [1..0x80, 0, 1..0x80, 0, ..] => u16::from_le_bytes,
         [0xfe, 0xff, ..] | [0, 1..0x80, 0, 1..0x80, ..] => u16::from_be_bytes,
@@ -56,7 +57,7 @@ pub(super) fn decoded(input: Input<'_>) -> io::Result<(Input<'_>, Vec<&'static s
     Ok((Box::new(BufReader::new(text)), encodings))
 }
 
-/// The first bytes of the input, and the whole input.
+/// Returns the first six bytes of `input`, and a reader that still yields all of `input`.
 fn peeked(mut input: Input<'_>) -> io::Result<(Vec<u8>, Input<'_>)> {
     let mut start = Vec::new();
     input.by_ref().take(6).read_to_end(&mut start)?;
@@ -64,7 +65,8 @@ fn peeked(mut input: Input<'_>) -> io::Result<(Vec<u8>, Input<'_>)> {
 }
 
 struct Gzip<'a> {
-    /// The `Take` only counts compressed bytes: its limit falls by one for each byte read.
+    /// `Take` serves as a counter of compressed bytes. Its limit starts at `u64::MAX`, and falls by
+    /// one for each byte read.
     decoder: MultiGzDecoder<io::Take<Input<'a>>>,
     produced: u64,
 }

@@ -116,11 +116,12 @@ impl<'a> Visitor<'a> for EventVisitor<'_, 'a> {
 }
 
 fn problem(text: &str, error: &serde_json::Error) -> Problem {
-    // The error's position is relative to the event.
+    // Convert the error's line and column, which are relative to the event, to a byte offset.
     let lines = text.split_inclusive('\n');
     let earlier = lines.take(error.line().saturating_sub(1));
     let offset = earlier.map(str::len).sum::<usize>() + error.column();
-    // serde_json reports a truncated number in an ignored field as invalid, not as incomplete.
+    // Any error at the end of the text means that more input is needed. `is_eof` is not enough,
+    // because serde_json reports a truncated number in an ignored field as invalid.
     if error.is_eof() || offset >= text.len() {
         return Problem::Incomplete;
     }
@@ -129,8 +130,8 @@ fn problem(text: &str, error: &serde_json::Error) -> Problem {
     Problem::Invalid(offset.saturating_sub(1), format!("invalid JSON: {cause}"))
 }
 
-/// A string that is borrowed if possible. It is `None` for null or an array, which the nemesis may
-/// use as its function.
+/// A JSON string, borrowed if possible. Null and arrays parse as `None` instead of failing, because
+/// nemesis events may have them in the field `f`.
 struct Word<'a>(Option<Cow<'a, str>>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Word<'a> {

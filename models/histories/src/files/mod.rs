@@ -108,7 +108,8 @@ pub(crate) struct Description {
     pub format: String,
     /// Whether the parser has seen any event. Events of the nemesis count.
     pub has_events: bool,
-    /// The line of an event that has neither a closing bracket nor a newline.
+    /// The line of the last event, if that event may be truncated. This is set when a table or a
+    /// log ends without a newline.
     pub unterminated_line: Option<u32>,
 }
 

@@ -8,13 +8,14 @@ use super::FileError;
 use crate::datum::Datum;
 use crate::event::{Event, Function, Process};
 
-/// The maximum time of an event, in nanoseconds. Later moments must still fit in 64 bits.
+/// The maximum time of an event, in nanoseconds. It leaves room to shift times later without
+/// overflowing 64 bits.
 const TIME_MAX: u64 = 1 << 62;
 
 /// The position of an event in its file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Place {
-    /// The line number, from 1. It saturates at `u32::MAX`, which keeps records cheap to move.
+    /// The line number, from 1, saturating at `u32::MAX`. A `u32` keeps records cheap to move.
     pub line: u32,
     /// The byte column, from 1. Present only if the line has an earlier event.
     pub column: Option<NonZeroU32>,
@@ -31,7 +32,7 @@ impl Place {
     }
 }
 
-/// An event, with the details that the public [`Event`] has no fields for.
+/// An [`Event`] together with internal details, such as its position in the file.
 #[derive(Debug)]
 pub(crate) struct Record {
     pub place: Place,
@@ -46,7 +47,7 @@ pub(crate) struct Record {
     pub lacks_key: bool,
 }
 
-/// A function that is represented by a similar [`Function`].
+/// A function name in a file that has no [`Function`] variant, and is parsed as a similar one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Synonym {
     /// An `add` to a set.
@@ -189,7 +190,7 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
     let Datum::List(steps) = value else {
         return None;
     };
-    // With independent keys, the steps are the second half of a pair.
+    // With Jepsen's independent keys, the value is `[key steps]`. Extract the steps.
     let steps = match &steps[..] {
         [key, Datum::List(steps)] if !matches!(key, Datum::List(_)) => steps,
         steps => steps,
@@ -204,7 +205,7 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
         match (name.trim_start_matches(':'), arguments.len(), function) {
             ("append", 2, _) => Some("list-append"),
             ("send" | "poll", _, "txn" | "") => Some("kafka"),
-            // Reads and writes in a `txn` are operations of a multi-register.
+            // Reads and writes inside a `txn` are supported, as a multi-register operation.
             ("r" | "w", 2, function) if function != "txn" => Some("read-write transaction"),
             _ => None,
         }

@@ -10,14 +10,15 @@ pub(super) enum Syntax {
     /// JSON objects or EDN maps.
     Maps {
         is_json: bool,
-        /// The bracket that closes the collection around the events.
+        /// The expected closing bracket, while the parser is inside a list or array of events.
         closing: Option<u8>,
     },
     Columns(Columns),
 }
 
 impl Syntax {
-    /// Returns `None` if `text` is too short. `text` begins on `line`, after any white space.
+    /// Detects the format, or returns `None` if more text is needed. `text` is the start of the
+    /// file without leading white space, and `line` is its line number.
     pub fn detect(text: &str, is_last: bool, line: u64) -> Option<Self> {
         let mut marks = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
         let is_json = match [marks.next(), marks.next(), marks.next()] {

@@ -45,7 +45,8 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// The text that has not been parsed. A space is appended to the file, to end its last token.
+    /// The text that has not been parsed yet. At the end of the file it has one extra space, which
+    /// terminates the last token.
     pub fn rest(&self) -> &str {
         &self.buffer[self.parsed..]
     }
@@ -105,7 +106,8 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// Reads more input. A long event doubles the window, so repeated parsing takes linear time.
+    /// Reads more input. An incomplete event is reparsed from its start after each call. For a long
+    /// event the buffer therefore doubles, which keeps the total parsing time linear.
     pub fn grow(&mut self) -> Result<(), FileError> {
         self.buffer.drain(..self.parsed);
         self.parsed = 0;

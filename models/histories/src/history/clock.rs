@@ -6,7 +6,7 @@ use crate::event::Process;
 use crate::files::FileError;
 use crate::files::record::{Place, Record};
 
-/// A whole part, and a fraction in billionths.
+/// A timestamp: its integer part, and its fractional part in billionths.
 type Time = (u64, u32);
 
 const ADVICE: &str = "--ignore-times uses the order of the lines instead";
@@ -35,15 +35,17 @@ pub(super) struct Clock {
 
 /// The result of ordering the events.
 pub(super) struct Order {
-    /// The moments, indexed by event number. `None` means that each event's moment is its number.
+    /// Each event's position in real time, indexed in file order. `None` means that the index
+    /// itself is the position.
     pub moments: Option<Vec<Moment>>,
-    /// Whether the moments are nanoseconds.
+    /// Whether `moments` holds times in nanoseconds, rather than ranks.
     pub has_times: bool,
     pub is_reordered: bool,
-    /// Whether events with equal times were made concurrent where possible, ignoring line order.
+    /// Whether the events were sorted by time instead of kept in file order. Sorting makes
+    /// operations overlap where possible if their events have equal times.
     pub is_sorted: bool,
-    /// The first and last moment of each tie. A tie is a group of events with the same time, in
-    /// which one session's completion had to be put before another session's invocation.
+    /// The first and last moment of each tie. A tie is a group of events from several sessions that
+    /// have the same timestamp, but had to be put in some order.
     pub ties: Vec<(Moment, Moment)>,
 }
 
@@ -77,8 +79,10 @@ impl Clock {
         Ok(self.events - 1)
     }
 
-    /// Gives every event a distinct moment. With `uses_times`, the moment is the event's time, but
-    /// at least 1 ns after the previous moment. Without `uses_times`, it is the event's rank.
+    /// Orders the events totally, by giving each a distinct `Moment`.
+    ///
+    /// If `uses_times` is set and all events have integer times, the moment is the event's time,
+    /// raised if necessary to 1 ns after the previous moment. Otherwise it is the event's rank.
     pub fn finish(
         self,
         uses_times: bool,
@@ -128,7 +132,8 @@ impl Clock {
         })
     }
 
-    /// The first and last event of each group of adjacent, simultaneous events of several sessions.
+    /// Finds the runs of consecutive events that share a timestamp and involve several sessions.
+    /// Returns the indices of the first and last event of each run.
     fn ties_of_lines(&self) -> Vec<(usize, usize)> {
         let (mut ties, mut first) = (Vec::new(), 0);
         for group in (self.stamps).chunk_by(|one, other| one.time() == other.time()) {
@@ -140,11 +145,13 @@ impl Clock {
         ties
     }
 
-    /// Returns the events sorted by time, and the first and last event of each broken tie.
+    /// Returns the event indices sorted by time. Also returns the first and last event of each
+    /// group whose order had to be chosen arbitrarily.
     ///
     /// Among events with the same time, invocations come first and completions last, so that their
-    /// operations overlap. However, a completion must precede its own session's next invocation. If
-    /// two sessions have such a pair of events, the process names order the pairs.
+    /// operations overlap. The exception is a session that completes one operation and invokes the
+    /// next at the same time. Those two events keep their order, and go in the middle. If several
+    /// sessions do this at once, they are ordered by process name.
     fn sorted(&self, processes: &[Process]) -> (Vec<usize>, Vec<(usize, usize)>) {
         const FIRST: u8 = 0;
         const BETWEEN: u8 = 1;

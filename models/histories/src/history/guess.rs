@@ -1,4 +1,5 @@
-//! Infers from a history's first events its object type and whether it has independent keys.
+//! Infers a history's object type from its first events. Also infers whether its values are
+//! `[key value]` pairs, which Jepsen calls independent keys.
 
 use std::collections::VecDeque;
 
@@ -10,7 +11,8 @@ use crate::files::record::{Record, Synonym, refusal};
 
 pub(super) type Source<'a> = Box<dyn Iterator<Item = Result<Record, FileError>> + 'a>;
 
-/// Yields a file's records with keys split from values. `ahead` buffers records for inference.
+/// Yields a file's records, splitting `[key value]` pairs if the history has keys. `ahead` holds
+/// the records that inference has peeked at.
 pub(super) struct Records<'a> {
     source: Source<'a>,
     ahead: VecDeque<Record>,
@@ -18,7 +20,7 @@ pub(super) struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    /// If `keys` is `None`, infers it from the first records.
+    /// Wraps `source`. If `keys` is `None`, the first records decide whether values contain keys.
     pub fn new(source: Source<'a>, keys: Option<Keys>) -> Result<Self, FileError> {
         let mut records = Self {
             source,
@@ -64,7 +66,7 @@ impl<'a> Records<'a> {
     }
 }
 
-/// The meaning of values that are pairs.
+/// Whether a two-element list is read as `[key value]` or as an ordinary value, and why.
 pub(super) enum Keys {
     /// Pairs are `[key value]`, because of `--keyed`.
     Given,
@@ -77,7 +79,8 @@ pub(super) enum Keys {
         /// Whether every written or added value was a pair. `None` until a write or an add occurs.
         writes_pairs: Option<bool>,
     },
-    /// Pairs are ordinary values, because a read of a set returned no key. Holds the read's line.
+    /// Pairs are ordinary values, because a set read returned a plain list instead of
+    /// `[key elements]`. The field is the line number of that read.
     Contradicted(u32),
 }
 
@@ -91,7 +94,7 @@ fn as_pair(value: &Datum) -> Option<(&Datum, &Datum)> {
     }
 }
 
-/// Whether an invocation is `[key nil]`, for a function that has no argument.
+/// Whether the event's function takes no argument and its value is `[key nil]`.
 fn has_only_a_key(event: &Event) -> bool {
     let has_argument = event.function.repeats_argument() || event.function == Function::Txn;
     !has_argument && matches!(as_pair(&event.value), Some((_, Datum::Nil)))
@@ -105,8 +108,10 @@ fn is_keyed_cas(event: &Event) -> bool {
         })
 }
 
-/// A written pair may be a key and a value, or just a value. Only `read [key nil]`,
-/// `cas [key [old new]]` and `txn [key steps]` distinguish the two.
+/// Infers whether the history's values are `[key value]` pairs.
+///
+/// A write is no evidence, because the written value could itself be a pair. Only `read [key nil]`,
+/// `cas [key [old new]]` and `txn [key steps]` show that there are keys.
 fn guess_keys(records: &mut Records<'_>) -> Result<Keys, FileError> {
     let absent = Keys::Absent { writes_pairs: None };
     let (mut line_with_key, mut first_pair, mut has_adds) = (None, None, false);
@@ -134,7 +139,8 @@ fn guess_keys(records: &mut Records<'_>) -> Result<Keys, FileError> {
             {
                 match event.value {
                     _ if pair.is_some() => return Ok(Keys::Inferred),
-                    // Jepsen's checkers for sets also take such pairs as elements.
+                    // The read returned a list without a key, so the added pairs are set elements.
+                    // Jepsen's set checkers interpret them the same way.
                     Datum::List(_) if has_adds => return Ok(Keys::Contradicted(place.line)),
                     _ => event.value == Datum::Nil,
                 }
@@ -165,7 +171,8 @@ impl Keys {
         matches!(self, Self::Given | Self::Inferred)
     }
 
-    /// Moves a record's key out of its value, or checks that it has none.
+    /// If the history has keys, splits the record's `[key value]` pair. Fails if the record
+    /// contradicts the earlier records about whether there are keys.
     fn apply(&mut self, record: &mut Record) -> Result<(), FileError> {
         let (place, event) = (record.place, &record.event);
         let is_invocation = event.kind == EventKind::Invoke;
@@ -229,13 +236,14 @@ impl Keys {
     }
 }
 
-/// Infers the object type from the first function unique to one type. Reads disambiguate `add`.
+/// Infers the object type from the first function that only one type supports. Both sets and
+/// counters support `add`, so the result of a read decides between them.
 pub(super) fn object(
     records: &mut Records<'_>,
     reading: &Reading,
 ) -> Result<ObjectKind, FileError> {
     let (mut has_adds, mut has_swaps) = (false, false);
-    // Each variable records the first read that returned its kind of value.
+    // The position of the first read that returned a number, a map, an empty list or another list.
     let (mut number, mut map, mut empty_list, mut list) = (None, None, None, None);
     let mut cursor = 0;
     while let Some(record) = records.peek(&mut cursor)? {
@@ -254,7 +262,8 @@ pub(super) fn object(
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
                 Datum::Integer(_) | Datum::Nil => has_adds = true,
-                // A counter refuses a fraction, with a better message than a set would give.
+                // Treat a fraction as a possible counter increment. The counter will reject it, but
+                // with a clearer message than a set would give.
                 Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },
@@ -280,7 +289,8 @@ pub(super) fn object(
     match (map, list, empty_list) {
         _ if has_adds => Ok(ObjectKind::Counter),
         _ if has_swaps || reading.initial.is_some() => Ok(ObjectKind::Register),
-        // A bank has no independent keys.
+        // Reads of maps suggest Jepsen's bank workload. That workload never has keys, so a keyed
+        // history must be a register.
         (Some(_), ..) if reading.is_keyed => Ok(ObjectKind::Register),
         (Some(place), ..) => Err(place.error(format_args!(
             "the only operations are reads of maps, so {} (for a register of maps, use --object \

@@ -1,8 +1,9 @@
 //! Gives registers their own initial values, and suggests initial values from the first reads.
 //!
-//! A specification has one initial value that is common to all its registers. To give a register
-//! its own initial value, this module exchanges the two values in all operations on that register.
-//! The exchange changes no verdict, and a second exchange restores the operations for a report.
+//! A specification supports only one initial value, shared by all its registers. To make a register
+//! start at `v` instead, this module swaps `v` with the shared value in all operations on that
+//! register. Renaming values in this way preserves every verdict. Swapping again restores the
+//! original operations for the report.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,7 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
 
-/// Maps a register's interned key to its own initial value, which overrides the common value.
+/// Per-register initial values, by interned key. They override the specification's shared value.
 pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
 
 /// The maximum number of alternative initial values to try. Each costs another search.
@@ -58,14 +59,16 @@ pub(super) trait Initial: Notation + NilReads {
     /// Whether [`exchange`](Self::exchange) is implemented.
     const HAS_REGISTERS: bool = false;
 
-    /// Whether an operation contains the keys of its registers, so that the object has no key.
+    /// Whether each operation names the registers that it accesses, as a transaction does. The
+    /// object itself then needs no key.
     const HAS_INNER_KEYS: bool = false;
 
     fn initial_value(&self, _: &Data) -> Option<Datum> {
         None
     }
 
-    /// Exchanges each register's own initial value with the common one. `key` is the object's key.
+    /// Swaps two values throughout an operation: the register's own initial value and the
+    /// specification's shared one. `key` is the object's key.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
     /// The keys of the registers that an operation uses. `key` is the object's key.
@@ -73,8 +76,8 @@ pub(super) trait Initial: Notation + NilReads {
         vec![key]
     }
 
-    /// The other initial values that the earliest operations may have observed. `keys` has the key
-    /// of each object.
+    /// Guesses other initial values from the results of the earliest operations. `keys` holds the
+    /// key of each object.
     fn alternatives(
         &self,
         _: &[Call<Self>],
@@ -85,7 +88,8 @@ pub(super) trait Initial: Notation + NilReads {
     }
 }
 
-/// The operations that were invoked before any write to their object returned.
+/// The completed operations that may have seen the initial value. These began before any write to
+/// their object had returned.
 fn early<'a, S: Notation>(
     specification: &S,
     operations: &'a [Call<S>],
@@ -185,8 +189,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Suggests for each register the first read result that no write can explain. If there is no
-    /// such result, suggests the first value that was read from the register.
+    /// Guesses an initial value for each register. The guess is the first value that was read
+    /// without a matching write. If all of a register's reads have one, it is the first value read.
     fn alternatives(
         &self,
         operations: &[Call<Self>],
@@ -264,7 +268,8 @@ impl Initial for Counter {
             Some(CounterResponse::Value(value)) => Some((call, value)),
             _ => None,
         });
-        // A read saw every add that preceded it, and may have seen any concurrent add.
+        // Estimate the initial value by subtracting the adds that a read has seen. Try both
+        // extremes: only the adds that preceded the read, and all concurrent adds as well.
         let observed = reads.take(ALTERNATIVES_MAX).flat_map(|(read, value)| {
             let without = |is_seen: &dyn Fn(&Call<Self>) -> bool| {
                 let mut seen = operations
@@ -291,7 +296,8 @@ impl Initial for Set<DatumId> {}
 impl Initial for Queue<DatumId> {}
 impl Initial for Mutex {}
 
-/// The value that `datum` would be in a JSON file, which has one type of number and no keywords.
+/// Converts an EDN value so that it compares equal to its JSON form. JSON has only one number type,
+/// and has strings instead of keywords.
 pub(super) fn as_in_json(datum: Datum) -> Datum {
     if let Some(entries) = edn::entries(&datum) {
         let entries = entries.into_iter();

@@ -54,8 +54,8 @@ pub trait FileHistory {
     /// The number of sessions.
     fn sessions(&self) -> usize;
 
-    /// Checks the history against a consistency model. A local model has one judgement for each
-    /// object, and any other model has one for all objects.
+    /// Checks the history against a consistency model. A local (compositional) model, such as
+    /// linearizability, yields one judgement per object. Other models yield one in total.
     ///
     /// # Errors
     ///
@@ -149,8 +149,8 @@ pub(crate) trait Checked: FileHistory {
 
     fn assumptions_mut(&mut self) -> &mut Assumptions;
 
-    /// Like [`FileHistory::judge`], but passes on each judgement as soon as it is known. A
-    /// violation comes with the hints for its object.
+    /// Like [`FileHistory::judge`], but calls `report` with each judgement as soon as it is known.
+    /// For a violation, the `Hints` say which other assumptions would remove it.
     fn judge_each(
         &self,
         consistency: Consistency,
@@ -158,7 +158,8 @@ pub(crate) trait Checked: FileHistory {
         report: &mut dyn FnMut(Judgement, Hints),
     ) -> Result<(), Inapplicable>;
 
-    /// Returns the hints for the whole history, which violates `consistency`.
+    /// Looks for other assumptions, such as another initial value, under which the whole history
+    /// would satisfy `consistency`. Call this only after a violation.
     fn hints(&self, consistency: Consistency, budget: Budget) -> Hints;
 
     /// Whether any operation is known to have taken effect.
@@ -168,7 +169,8 @@ pub(crate) trait Checked: FileHistory {
     fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
 }
 
-/// The interpretation of a file. A field is `None` if a flag set it or if it does not apply.
+/// What the checker assumed while reading a file, for display in the report. A field is `None` if
+/// the user chose its value with a flag, or if it does not apply.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Assumptions {
     pub format: String,

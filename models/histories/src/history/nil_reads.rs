@@ -7,7 +7,8 @@ use quorate::consistency::{
 
 use crate::datum::DatumId;
 
-/// The default implementation is for objects whose nil reads Knossos treats as ordinary values.
+/// Implements `--ignore-nil-reads` for an object type. The default ignores nothing, which suits the
+/// types for which Knossos treats nil as an ordinary value.
 pub(super) trait NilReads: Specification + Sized {
     const IGNORES_NIL_READS: bool = false;
 

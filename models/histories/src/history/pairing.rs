@@ -25,10 +25,12 @@ pub(super) struct Paired<S: Notation> {
     pub operations: Vec<Call<S>>,
     pub origins: Vec<Origin>,
     pub names: Names,
-    /// The number of processes in the file. Drains can add sessions to `names`.
+    /// The number of processes in the file. `names` may list more, because splitting a queue drain
+    /// into dequeues can create extra sessions.
     pub sessions: usize,
     pub order: Order,
-    /// Whether another event occurs during a drain. That drain's element order is then not checked.
+    /// Whether some queue drain overlaps another event. The order of such a drain's elements is not
+    /// checked.
     pub has_unordered_drains: bool,
 }
 
@@ -83,7 +85,7 @@ struct Sessions {
 const UNKNOWN_DRAIN: &str = "the outcome of this drain is unknown, so any element may be gone";
 
 impl Sessions {
-    /// Fails if this event completes a read, and neither it nor the invocation has the key.
+    /// Fails if a read succeeds without naming its key in either its invocation or its completion.
     fn require_key(&self, Record { event, .. }: &Record) -> Result<(), FileError> {
         if self.has_keys_in_values
             && (event.kind, &event.key) == (EventKind::Ok, &Datum::Nil)
@@ -96,7 +98,8 @@ impl Sessions {
         Ok(())
     }
 
-    /// Returns the event's session and number, and the operation that it invokes or completes.
+    /// Registers an event. Returns its session, its index among all events, and the operation that
+    /// it invokes or completes.
     fn add(&mut self, record: &Record) -> Result<(Session, u64, Pending), String> {
         let event = &record.event;
         let process = &event.process;
@@ -172,7 +175,7 @@ fn number<T: Clone + Eq + std::hash::Hash>(
     names: &mut Vec<T>,
     name: &T,
 ) -> Result<u32, String> {
-    // Most histories have only one object.
+    // A fast path that avoids hashing, because most histories have only one object.
     if let [only] = &names[..]
         && only == name
     {
@@ -192,16 +195,17 @@ struct Builder<'a, S: Notation> {
     data: &'a mut Data,
     failed_cas: FailedCas,
     sessions: Sessions,
-    /// Until [`finish`](Self::finish), the operations use event numbers as their moments.
+    /// The operations so far. Their `invoked` and `returned` fields hold event indices until
+    /// [`finish`](Self::finish) converts them to real-time order.
     operations: Vec<Call<S>>,
     failed: Vec<usize>,
-    /// Each drain, with a response for each of its elements. The drain's own operation is the last
-    /// dequeue, which finds the queue empty.
+    /// For each queue drain, its index in `operations` and one response per drained element. The
+    /// entry in `operations` stands for the final dequeue, which finds the queue empty.
     drained: Vec<(usize, Vec<S::Response>)>,
 }
 
-/// In a history with drains, consecutive events are this far apart, which leaves two moments for
-/// each element of a drain.
+/// The time between consecutive events in a history with queue drains. Each drained element becomes
+/// a dequeue, and this gap leaves room for all their invocations and responses.
 const DRAIN_SPACING: Moment = 2 * ELEMENTS_MAX as Moment + 2;
 
 impl<S: Notation> Builder<'_, S> {
@@ -318,9 +322,11 @@ impl<S: Notation> Builder<'_, S> {
         }
     }
 
-    /// Adds a dequeue for each drained element. The dequeues are consecutive if no other event lies
-    /// within the drain. Otherwise their times are unknown, so each spans the whole drain in a
-    /// session of its own.
+    /// Adds one dequeue operation for each drained element.
+    ///
+    /// If no other event occurs during the drain, the dequeues run one after another. Otherwise
+    /// their order relative to those events is unknown. Each dequeue then gets its own session, and
+    /// lasts as long as the whole drain.
     fn expand_drains(&mut self) {
         let Sessions { names, origins, .. } = &mut self.sessions;
         for (index, responses) in self.drained.drain(..) {

@@ -18,11 +18,11 @@ const BLOCK: usize = 1024;
 /// The number of blocks that may wait in the channel.
 const BLOCKS_MAX: usize = 4;
 
-/// A [`Reading`], with the settings that only the command has.
+/// Extends the public [`Reading`] options with those that only the command line offers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     pub reading: Reading,
-    /// Pairs are ordinary values.
+    /// Whether pairs are always read as ordinary values, never as `[key value]` (`--no-keys`).
     pub has_no_keys: bool,
     pub ignores_times: bool,
     pub ignores_nil_reads: bool,
@@ -92,7 +92,7 @@ impl Options {
                 loop {
                     let mut block = Vec::with_capacity(BLOCK);
                     block.extend(parser.by_ref().take(BLOCK));
-                    // The receiver is gone after an error.
+                    // Stop at the end of the file, or once an error has dropped the receiver.
                     if block.is_empty() || sender.send(block).is_err() {
                         return Ok(parser.description());
                     }

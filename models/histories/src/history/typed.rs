@@ -80,7 +80,7 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
             specification = specification.inferred(&paired.operations);
         }
         None => {}
-        // The map is the value of the only object.
+        // The history has no keys, so the `--initial` map is itself the object's initial value.
         Some(_) if !has_keys => specification = new(given, &mut data)?,
         Some(_) if is_a_value => {
             specification = new(given, &mut data)?;
@@ -138,14 +138,14 @@ type Check<'a, S> = &'a dyn Fn(&S, &[Call<S>]) -> bool;
 
 /// The operations that are checked together.
 struct Part<'a, S: Initial> {
-    /// `None` for all objects.
+    /// The object that the operations access, or `None` if this part covers all objects.
     object: Option<Object>,
     operations: Cow<'a, [Call<S>]>,
     origins: Cow<'a, [Origin]>,
 }
 
 impl<S: Initial> Typed<S> {
-    /// One part for each object if `is_local`, and otherwise one for the whole history.
+    /// Splits the history into one part per object if `is_local`. Otherwise returns it whole.
     fn parts(&self, is_local: bool) -> Box<dyn Iterator<Item = Part<'_, S>> + '_> {
         let (operations, origins) = (&self.paired.operations, &self.paired.origins);
         let objects = self.paired.names.objects.len();
@@ -219,7 +219,8 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// Returns the hints for a violation in `operations`. `holds` checks each modified history.
+    /// Tests whether a violation disappears with another initial value, or when events with equal
+    /// times are concurrent. `holds` reruns the check on each variant of `operations`.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),
@@ -230,7 +231,8 @@ impl<S: Initial> Typed<S> {
         }
     }
 
-    /// `shown` is the part of `operations` that the report shows as the violation, if any.
+    /// Looks for other assumptions under which `operations` would satisfy `consistency`. `shown`
+    /// holds the operations of the reported counterexample, and may be empty.
     fn hints_of(
         &self,
         operations: &[Call<S>],
@@ -284,8 +286,10 @@ impl<S: Initial> Typed<S> {
         is_changed.then_some(operations)
     }
 
-    /// Extends each operation over the whole tie in which it begins or ends. One session's
-    /// operations may then overlap too, so a verdict on them is conclusive only if it is negative.
+    /// Widens the operations so that all events in a tie (a group with equal times) are concurrent.
+    ///
+    /// This is too permissive, because two operations of one session may then overlap. A violation
+    /// in the result is therefore real, but a pass is inconclusive.
     fn with_overlapping_ties(&self, operations: &[Call<S>]) -> Vec<Call<S>> {
         let ties = &self.paired.order.ties;
         let span = |moment| match ties.get(ties.partition_point(|(_, last)| *last < moment)) {

@@ -7,13 +7,13 @@ use super::{NO_FINAL_READ, Summary, Workload, Workloads, final_reads};
 use crate::context::Origin;
 use crate::datum::Data;
 
-/// An inclusive range of sums. Sums of 64-bit numbers cannot overflow it.
+/// An inclusive range of counter values. `i128` keeps sums of 64-bit amounts from overflowing.
 type Range = (i128, i128);
 
-/// If the possible sums form more ranges than this, only the overall bounds are kept.
+/// The maximum number of ranges of possible sums. Beyond it, they are merged into one wide range.
 const RANGES_MAX: usize = 256;
 
-/// Running totals over time: one of the negative adds, and one of the positive adds.
+/// Prefix sums of the adds, sorted by time. Negative and positive amounts are summed separately.
 struct Totals(Vec<(Moment, Range)>);
 
 impl Totals {
@@ -48,7 +48,8 @@ fn result(call: &Call<Counter>) -> Option<i128> {
     }
 }
 
-/// The possible sums of all adds acknowledged before `moment` and any subset of the other adds.
+/// The values that the counter may have. Every add acknowledged before `moment` is included, and
+/// each other add may or may not be.
 fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) -> Vec<Range> {
     let mut certain = initial;
     let mut ranges = vec![(0, 0)];

@@ -54,7 +54,7 @@ impl Workload {
 pub(crate) struct Summary {
     pub object: Option<String>,
     pub operations: usize,
-    /// The number of checked items of each kind. A singular noun names the kind.
+    /// How many items of each kind were checked, such as `("read", 12)`. The noun is singular.
     pub counts: Vec<(&'static str, usize)>,
     pub anomalies: Vec<Anomaly>,
     /// The reason why the history is undecided. A violation takes precedence.
@@ -65,7 +65,7 @@ pub(crate) struct Summary {
     pub hints: Hints,
 }
 
-/// The elements or reads that have one kind of anomaly, if any.
+/// One kind of anomaly, with the affected elements or reads. `items` is empty if none is affected.
 #[derive(Debug)]
 pub(crate) struct Anomaly {
     pub name: &'static str,
@@ -134,8 +134,10 @@ fn marked_reads<Q: PartialEq, A>(
     (0..operations.len()).filter(is_marked).collect()
 }
 
-/// The [marked reads](marked_reads) if there are any. Otherwise, each session's last read,
-/// provided that it succeeded and began after all other operations had ended.
+/// Returns the indices of the final reads, which should see the converged state.
+///
+/// These are the [marked reads](marked_reads) if there are any. Otherwise each session's last read
+/// counts as final, provided that it succeeded and began after the last update.
 fn final_reads<Q: PartialEq, A>(
     operations: &[Operation<Q, A>],
     origins: &[Origin],

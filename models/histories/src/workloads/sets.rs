@@ -13,9 +13,11 @@ struct Element {
     is_attempted: bool,
     /// The earliest moment at which an add of the element returned.
     acknowledged: Option<Moment>,
-    /// The earliest return of an add or of a read that contains the element.
+    /// The earliest moment at which the element was known to be in the set, because an add was
+    /// acknowledged or a read returned it.
     known: Option<Moment>,
-    /// The last run of consecutive reads that contain the element, as a half-open range.
+    /// The latest streak of consecutive reads that returned the element, as a half-open range of
+    /// read numbers.
     run: (usize, usize),
     in_final_reads: usize,
 }
@@ -33,7 +35,8 @@ impl Workloads for Set<DatumId> {
         data: &Data,
     ) -> Result<Summary, String> {
         let finals = match workload {
-            // This workload reads continuously, so an unmarked last read may be merely stale.
+            // `set-full` reads throughout the test, so its last read may just be stale. Only
+            // explicitly marked reads count as final.
             Workload::SetFull => marked_reads(operations, origins, &SetRequest::Read),
             _ => final_reads(operations, origins, &SetRequest::Read),
         };
@@ -42,9 +45,10 @@ impl Workloads for Set<DatumId> {
             is_final[*at] = true;
         }
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
-        // The invocation of each successful read.
+        // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // A read may be merely stale if its process later attempted another read.
+        // Whether an element missing from the last read counts as lost. If the same process later
+        // tried to read again, the last successful read may just be stale.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {
@@ -142,7 +146,7 @@ impl Workloads for Set<DatumId> {
         summary.violation("divergent", meaning, list(&is_divergent));
         let meaning = "more than once in a single read";
         match workload {
-            // Jepsen's checker for this workload converts the read to a set.
+            // Duplicates are allowed here, because Jepsen's `set` checker removes them.
             Workload::Set => summary.allowed("duplicated", meaning, duplicated),
             _ => summary.violation("duplicated", meaning, duplicated),
         }

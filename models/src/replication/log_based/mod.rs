@@ -66,8 +66,9 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A process stops waiting for a write only after applying it, so the write is committed. A
-    /// crash breaks this inference, so it is used only for [`BY_COPIES`].
+    /// A forwarded write can be discarded once its sender has stopped waiting, because the sender
+    /// has then applied the committed write. A crash also ends the wait, so this reasoning is used
+    /// only under [`BY_COPIES`], the rule for models without crashes.
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -82,9 +83,10 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A forwarded write is obsolete once the receiver has committed it. Until then, a new leader
-    /// may replace the entry. A forwarded read is never obsolete, because each new leader that
-    /// receives it begins a read round.
+    /// A forwarded write is obsolete once the receiver has committed it. Before that, a new leader
+    /// could still overwrite the entry.
+    ///
+    /// A forwarded read is never obsolete, because it makes any new leader start a read round.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -126,7 +128,7 @@ impl Replicated<object::Registers> for AnyLogBased {
         canonical_on_each_side::<Self, A, Replicas>(system, state)
     }
 
-    /// Whether there is a leader whose first entry all processes have committed.
+    /// Whether there is a leader with a non-empty log, and all processes have committed that log.
     fn are_ready(states: &[&State<Key, Value>]) -> bool {
         let leads = |state: &&&State<Key, Value>| matches!(state.server.role, Role::Leader(_));
         states.iter().find(leads).is_some_and(|leader| {
@@ -136,7 +138,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     }
 }
 
-/// Processes that each embed a Raft server.
+/// Tells the term-renumbering reduction how to reach the Raft server inside each process.
 struct Replicas;
 
 impl HaveTerms<AnyLogBased> for Replicas {

@@ -37,8 +37,8 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 processes, reads of the newest value, one term and FIFO links. There are few clients,
-    /// because a log has many states.
+    /// The default has 3 processes, reads of the newest value, one term and FIFO links. The
+    /// workloads are small, because Raft has a large state space.
     fn default() -> Self {
         Self {
             processes: 3,

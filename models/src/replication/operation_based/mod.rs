@@ -89,8 +89,8 @@ where
     }
 }
 
-/// Whether `process` already knows, in memory or on disk, that `other` has received the updates of
-/// `me` up to `number`.
+/// Whether process `me` knows that `other` has received its updates up to `number`. `process` is
+/// the state of `me`. Its disk always counts, but its memory counts only under `BY_COPIES`.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

@@ -6,7 +6,8 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// Bugs in effects, recovery and timers apply only to sets. Mutated rules apply to all objects.
+/// The replicated sets, for which the mutants are declared. A mutant that replaces a rule also
+/// works with the other data types. Bugs in effects, recovery or timers work only with sets.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

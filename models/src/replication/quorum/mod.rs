@@ -102,7 +102,8 @@ enum PhaseOf {
     Propagation,
 }
 
-/// Whether a coordinator awaits, or will await, a replica's response in this phase of an operation.
+/// Whether `coordinator` still needs a response from `replica` in `phase` of the operation
+/// `ticket`. Also true if the operation has not reached that phase yet.
 fn awaits(
     coordinator: Knowledge<'_, AnyQuorumRegisters>,
     ticket: Ticket,

@@ -82,7 +82,8 @@ where
                 let held = receiver.copies.get(key).cloned().unwrap_or_default();
                 let mut merged = held.state.clone();
                 T::merge(&mut merged, &copy.state, &Published);
-                // An equal copy still informs the receiver that the sender is up to date.
+                // A copy that equals the receiver's own can still have an effect: it tells the
+                // receiver that the sender is no longer behind.
                 let tells = held.state == copy.state && receiver.is_behind(envelope.from, *key);
                 merged == held.state && !tells
             }
@@ -91,10 +92,12 @@ where
     }
 }
 
-/// The knowledge that a process can never lose.
+/// The part of a process's state that cannot be lost. This is its memory under `BY_COPIES`, which
+/// assumes no crashes, and otherwise its disk.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
-    /// The processes that may lack a copy. `None` means every process, as after a crash.
+    /// The peers that may lack the latest copy. `None` means all peers, which is what a process
+    /// assumes after a crash.
     behind: Option<&'a Behind<Key>>,
 }
 
@@ -117,7 +120,8 @@ impl<'a, T: DataType> Known<'a, T> {
             .is_none_or(|behind| behind.contains(other, &key))
     }
 
-    /// Whether the process's copy is newer than `version`, or `other` is known to have `version`.
+    /// Whether an acknowledgement of `version` from `other` would change nothing. This is so if the
+    /// local copy is newer, or if `other` is already known to have that version.
     fn is_told(&self, other: ProcessId, key: Key, version: u64) -> bool {
         let current = self.copies.get(&key).map_or(0, |copy| copy.version);
         current > version || current == version && !self.is_behind(other, key)

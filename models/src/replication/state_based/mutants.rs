@@ -8,7 +8,8 @@ use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// Bugs in effects, recovery and timers apply only to sets. Mutated rules apply to all objects.
+/// The replicated sets, for which the mutants are declared. A mutant that replaces a rule also
+/// works with the other data types. Bugs in effects, recovery or timers work only with sets.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

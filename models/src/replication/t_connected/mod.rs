@@ -1,5 +1,5 @@
-//! Models registers in which a central process orders the writes. While the central process is
-//! silent, the other processes respond locally.
+//! Models registers in which a central process orders the writes. If it does not respond in time,
+//! the other processes answer from their own copies.
 
 use std::collections::BTreeMap;
 
@@ -104,7 +104,8 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether `process` has acknowledged the given version to `centre`, or `centre` has a later one.
+/// Whether `centre` no longer needs `process` to acknowledge the version with the vector clock
+/// `includes`. Either `centre` has a later version, or it already has the acknowledgement.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

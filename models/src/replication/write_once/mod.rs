@@ -1,6 +1,7 @@
 //! Write-once registers. One Paxos decree chooses each register's value.
 //!
-//! The model in [`crate::registers`] adds retries at a second node, and unannounced decisions.
+//! [`crate::registers`] is a second model of the same protocol. There, a client can retry at
+//! another node, and `Decision` messages can be turned off.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +32,7 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// This model and `crate::registers` must number their rules for obsolete messages alike.
+// This model passes its rule indices straight to `spent`, so the two numberings must match.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
@@ -81,7 +82,8 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 
-    /// The ballot's round serves as the term. Each proposer has one ballot per round.
+    /// Returns the round of the next ballot, which the model bounds like a Raft term. Each proposer
+    /// has one ballot per round.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {
