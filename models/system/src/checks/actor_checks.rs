@@ -21,8 +21,9 @@ use crate::reductions::reduction::{KIND, SPENT};
 
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
-/// Stateright's searches and the Explorers step the `ActorModel` itself. Quorate's search uses the
-/// id engine, and compares that engine's steps with those of the `ActorModel`.
+/// Runs checks in the `ActorModel` framework. Stateright's searches and the Explorers execute the
+/// `ActorModel` directly. Quorate's search uses its own table-driven engine, and verifies that the
+/// `ActorModel` takes the same steps.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -100,12 +101,14 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
     let (mut report, actors) = (system.run(&request), LazyCell::new(|| actors.open(None)));
     for verdict in &mut report.check.properties {
         if verdict.name == SPENT || CONFORMANCE.contains(&verdict.name) {
-            // Counterexamples to these properties need not be runs of the `ActorModel`.
+            // Drop the Explorer URL, because a counterexample to these properties may not be a run
+            // of the `ActorModel`.
             (verdict.kind, verdict.address) = (KIND, None);
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Keep the failure for random walks, where an undecided property counts as a pass.
+            // Downgrade the unconfirmed failure to undecided. For random walks, keep it as a
+            // failure, because there an undecided property counts as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

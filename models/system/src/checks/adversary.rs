@@ -301,13 +301,13 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
     model.commutes(state, &claimed(model.model.0).fairness, &[])
 }
 
-/// One attack, in the form that the id engine searches.
+/// The search for one combination of writer, reader and partition, without the protocol's types.
 struct Siege<'a> {
     /// The first property is linearizability, and the others are availability.
     subject: &'a dyn Subject,
     /// The first state of the runs in which nothing is written.
     without: ids::state::State,
-    /// The progress of the read in a view.
+    /// Returns the status of the read request, given the id of a view.
     read: &'a dyn Fn(Id) -> Progress,
     reader: ProcessId,
     cut: ProcessSet,
@@ -351,8 +351,8 @@ impl Siege<'_> {
         (given_up, is_decided(exploration.end))
     }
 
-    /// Whether the reader's side of the partition can take the same steps as in `run`, and give the
-    /// same response, when nothing was written.
+    /// Checks indistinguishability: replays the reader's side of `run` in a system where nothing
+    /// was written. Returns whether that side takes the same steps and gives the same response.
     fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
         let system = self.subject.system();
         let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);

@@ -32,7 +32,7 @@ pub struct Cost {
 pub struct CostReport {
     /// The model's name.
     pub model: &'static str,
-    /// The number of processes in the role whose size can vary.
+    /// The size of the instance, such as its number of participants or acceptors.
     pub processes: String,
     /// The run, in a few words.
     pub run: &'static str,
@@ -81,7 +81,8 @@ pub fn table(costs: &[CostReport]) -> AddedTable {
 pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Selects which of the application's enabled requests are submitted.
     pub asks: fn(ProcessId, &P::Request) -> bool,
-    /// Counting begins with the step that leads to the first state that satisfies this predicate.
+    /// Counting begins when this predicate first becomes true. The step that makes it true is
+    /// counted.
     pub begins: fn(&SystemState<P, A>) -> bool,
     /// Whether all waiting processes know the decision. Later messages add no message delays.
     pub ends: fn(&SystemState<P, A>) -> bool,
@@ -114,7 +115,7 @@ where
         network: NetworkKind::Bag,
         // Count a retransmission even while an earlier copy is in flight.
         copies_max: u8::MAX,
-        // Timers fire only until the processes are ready.
+        // Timers are needed only to reach a ready state. The measured run below fires none.
         timers: Timers::Accurate,
         ..Environment::default()
     };

@@ -1,4 +1,4 @@
-//! Uses an invariant's scope to find the violating parts of a counterexample's final state.
+//! Finds the processes or messages that violate an invariant in a counterexample's final state.
 
 use itertools::Itertools;
 use quorate_checker::facts::{listed, parts};
@@ -10,7 +10,8 @@ use crate::ids::state::{self, State};
 
 const HEADING: &str = "These facts break the property:";
 
-/// Describes the violating parts of `state`. Empty unless the property is a scoped invariant.
+/// Describes the parts of `state` that violate the property `name`. Returns nothing unless the
+/// property is an invariant that declares which parts it reads.
 pub(super) fn of_invariant(subject: &dyn Subject, name: &str, state: &[Id]) -> Vec<String> {
     let found = outlines(subject).find_position(|it| it.name == name);
     let Some((index, outline)) = found.filter(|(_, it)| matches!(it.kind, Kind::Always)) else {

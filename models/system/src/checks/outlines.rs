@@ -1,4 +1,4 @@
-//! Asks the functions of each property for their scopes, before a search.
+//! Determines, before a search, which parts of a state each property reads (its scope).
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -12,8 +12,9 @@ use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
 
-/// The outlines of a model's properties. A function without a scope is evaluated once, on an
-/// initial state or on a first step. `typed` converts ids to a state of `model`.
+/// Collects the kind and the scopes of each property. Querying a scope calls the predicate, so an
+/// unscoped predicate is evaluated once, on an initial state or a first step. `typed` converts ids
+/// to a state of `model`.
 pub(super) fn outlines<M: OfSystem>(
     model: &M,
     properties: &[Property<M>],
@@ -71,7 +72,7 @@ pub(super) fn outlines<M: OfSystem>(
     outlines
 }
 
-/// The first step that a search takes, which may change nothing.
+/// Finds the first step from an initial state, which may be a stuttering step.
 fn first_step<'a>(
     system: &IdSystem<'_>,
     initial: &'a [State],

@@ -266,7 +266,8 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // One process's retransmissions would disable the timers of the others infinitely often.
+        // These timers wait for quiescence, so they need strong fairness. One process's
+        // retransmissions can disable the other processes' timers infinitely often.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

@@ -1,4 +1,5 @@
-//! Converts the liveness findings of a settling system to verdicts, and validates each violation.
+//! Converts the results of the liveness search under partial synchrony to verdicts, and validates
+//! each counterexample.
 
 use quorate_checker::quotient::{Quotient, SAME_STEPS};
 use quorate_checker::report::PropertyReport;
@@ -22,7 +23,7 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// After a merging search, this reason triggers an exact search.
+/// If a merging search gives this reason, `run_merging` repeats the check with an exact search.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
@@ -52,7 +53,8 @@ pub(super) fn add_verdicts<'a>(
 ) -> Notes {
     let (subject, mut notes) = (model.model.0, Notes::default());
     let tables = subject.system().tables;
-    // Fairness and cases refer to single processes, so a run is validated without symmetry.
+    // Validate runs without symmetry, because fairness classes and leads-to goals refer to specific
+    // processes.
     let unreduced = &Quotient::new(model.model, |_, state| state.clone());
     (notes.evaluated, notes.skips_pairs) = (liveness.evaluated.clone(), liveness.skips_pairs());
     for (&index, run) in &liveness.violations {
@@ -104,7 +106,8 @@ pub(super) fn add_verdicts<'a>(
                 None
             }
             None => None,
-            // An exact search comes next.
+            // Leave the property undecided, because merged states may be unreachable. An exact
+            // search follows.
             Some(_) if mode == Mode::Merging => None,
             Some(Finding::Violated(run)) => {
                 let is_valid = |run: &_| {
@@ -169,7 +172,8 @@ pub(super) fn note_coverage(
             Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
             _ => continue,
         };
-        // A reason would replace the explanation of an unexpected verdict.
+        // Annotate only expected, non-vacuous passes. On other verdicts, a `reason` would replace
+        // the report's default explanation.
         let holding = (report.check.properties.iter_mut())
             .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
         for verdict in holding.filter(|it| it.name == outline.name) {
@@ -214,7 +218,8 @@ impl Notes {
             .for_each(|it| report.note_settled(it));
         for verdict in &mut report.check.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
-                // Replace the first line, which would wrongly attribute the run to a bound.
+                // Replace the first line of the reason with `why`. The default line would wrongly
+                // blame a bound of the model.
                 let run = verdict.reason.split_off(verdict.reason.len().min(1));
                 verdict.reason = [vec![why.clone()], run].concat();
             }

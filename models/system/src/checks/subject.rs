@@ -76,9 +76,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
     }
 }
 
-/// A version of [`quorate_checker::explore()`] for systems that is several times as fast. Results
-/// are the same, except that step properties also see actions that change no state. If a system
-/// [settles](crate::settle), this uses subsumption, and starts a liveness search at every tuple.
+/// A version of [`quorate_checker::explore()`] that is specialised for systems, and several times
+/// as fast. The results are the same, except that step properties also see stuttering steps.
+///
+/// If the system [settles](crate::settle), the search uses subsumption, and checks liveness from
+/// every state that it stores.
 ///
 /// # Panics
 ///
@@ -181,7 +183,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// The tables apply only if the quotient uses the canonical form that they were built for.
+    /// Compares function pointers to recognise the built-in reductions. Their cached tables are
+    /// valid only for their own canonicalisation function.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

@@ -20,13 +20,15 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties that a merged state violates, if the search stopped before confirming that.
+    /// The properties with an unconfirmed violation: a merged state violates them, but the search
+    /// stopped early.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
-/// Decides properties by subsumption. With merging, a property with a witness stays undecided.
-/// `inspect` receives whether the safety search was exhaustive: see [`subsumption::search`].
+/// Checks the properties with the subsumption search. In merging mode a witness may be spurious, so
+/// its property stays undecided. The argument of `inspect` says whether the safety search was
+/// exhaustive: see [`subsumption::search`].
 ///
 /// # Errors
 ///
@@ -148,8 +150,9 @@ fn confirmed(
     })
 }
 
-/// Falls back to the full search if an opaque property has no witness, unless the check has already
-/// failed. Also falls back if the system takes no step, because its properties may be vacuous.
+/// Returns `Declined` if the full search is still needed, which happens in two cases. First, no
+/// step changes a process, so the properties may hold vacuously. Second, an unscoped property is
+/// still undecided, and no other property has already failed the check.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -171,8 +174,8 @@ fn refuse_open<M: Model>(
     }
 }
 
-/// Replaces each counterexample with a shortest one from a bounded full search. Returns the names
-/// of the violated properties for which that search found no counterexample.
+/// Tries to replace each counterexample with a shortest one, using a full search with a state
+/// limit. Returns the names of the properties whose counterexamples were not replaced.
 fn use_shortest<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -183,7 +186,7 @@ fn use_shortest<'a>(
     if !verdicts.iter().any(is_violated) {
         return Vec::new();
     }
-    // With one thread, the limit stops the search at the same state each time.
+    // Use one thread, so that the state limit stops the search at the same point on every run.
     let mut settings = settings.clone().with_states_max(SHORTEST_STATES_MAX);
     (settings.options.threads, settings.options.progress) = (1, None);
     let tables = model.model.0.system().tables;
@@ -199,7 +202,8 @@ fn use_shortest<'a>(
     shortened
 }
 
-/// The properties before the first liveness property. A settling system lists liveness last.
+/// Returns the safety properties. They form a prefix, because `settle` sorts liveness properties
+/// last.
 fn without_liveness<'p, 'a>(
     properties: &'p [Property<IdModel<'a>>],
 ) -> &'p [Property<IdModel<'a>>] {
@@ -207,7 +211,8 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
-/// Runs [`search_in_full`] after subsumption was declined. Skipped properties are undecided.
+/// Runs [`search_in_full`] as the fallback when subsumption does not apply. Adds an undecided
+/// verdict for each property that this search skips.
 pub(super) fn search_instead<'a>(
     parts @ (_, properties, _): Parts<'_, 'a>,
     settings: &Settings<'_>,
@@ -226,7 +231,8 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Visits every state. Skips liveness checks, as unsound, on a quotient of a settling system.
+/// Visits every state, without subsumption. If the system both settles and uses a quotient,
+/// liveness is skipped, because checking it here would be unsound.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

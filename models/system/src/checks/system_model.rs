@@ -87,15 +87,16 @@ pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
     Found::of(&claimed(subject).model, &explore_ids(subject, options))
 }
 
-/// A system whose reductions are checked along with its properties.
+/// Builds a system on demand. A check covers its properties and the soundness of its reductions.
 pub(crate) struct SystemModel(pub Box<dyn Fn() -> Box<dyn Built>>);
 
 fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// Calls [`run`] with the id engine. `inspect` receives whether the safety search was exhaustive,
-/// before any later search adds to the tables.
+/// Calls [`run`] with the id engine. `inspect` is called right after the safety search, before any
+/// later search adds steps to the tables. Its argument says whether the safety search was
+/// exhaustive.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -110,7 +111,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // The full search skips liveness under symmetry, so it would miss a liveness mutant.
+    // Force subsumption for a liveness mutant under symmetry. The full search would skip liveness
+    // there, and miss the bug.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -131,11 +133,12 @@ fn run_on_ids<'a>(
                 Some(Err(Declined(why))) => settings.decline(declined.insert(why)),
                 None => {}
             }
-            // A search that was declined may have counted some orbits.
+            // Reset the state count, because an abandoned subsumption search may have added to it.
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // The steps after stabilisation would mislead the checks of the reductions.
+            // Run `inspect` on a separate search that never stabilises. It checks the reductions
+            // against all cached steps, and steps after stabilisation would mislead it.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -249,7 +252,7 @@ impl SystemModel {
             let violation = inquired.violation.map(|found| subject.violation(found));
             (inquired.messages, violation)
         };
-        // The model that keeps spent messages is built only to show a violation.
+        // Build the unreduced model lazily, because it is needed only to find a counterexample.
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
@@ -291,14 +294,16 @@ impl SystemModel {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
         let (mut symmetry, mut spent) = (None, None);
-        // The reduction checks read the tables, so they must run before the tables grow further.
+        // Check the reductions in a callback right after the safety search. These checks read all
+        // cached steps, so they must run before a later search caches more.
         let mut inspect = |is_exhausted| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
             symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // A confirming search may skip the reduction checks, which the merging search passed.
+        // When confirming a liveness result, skip the reduction checks so that liveness is checked
+        // sooner. The preceding merging search has already passed them.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
@@ -310,7 +315,8 @@ impl SystemModel {
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // A search counts each orbit once, unless symmetry is unsound. Walks revisit orbits.
+            // Report the state count only if each orbit was counted once. That is not the case for
+            // random walks, or if the symmetry is unsound.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -319,16 +325,21 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = spent {
-            // The Explorer keeps spent messages only for a mutant.
+            // Omit the Explorer URL. The counterexample needs spent messages to stay in flight, and
+            // the Explorer keeps them only for mutants.
             verdict.address = None;
             check.properties.push(verdict);
         }
         report
     }
 
-    /// Proves invariants by merging. A separate exact search then decides the properties that had a
-    /// witness. It rechecks all properties if a reduction failed on the merged states, or if an
-    /// invariant failed after stabilisation, which only the liveness search reaches.
+    /// Runs a merging search, which over-approximates the reachable states and so can prove
+    /// invariants. Its witnesses may be spurious, so an exact search then decides the properties
+    /// that had one.
+    ///
+    /// The exact search rechecks all properties in two cases: a reduction check failed on the
+    /// merged states, or an invariant failed after stabilisation. Only the liveness search reaches
+    /// the latter states.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         // Only an exact search can produce a run that shows unbounded growth or a queue overflow.
@@ -374,7 +385,8 @@ impl SystemModel {
             && (self.0)().prefers_merging()
     }
 
-    /// Checks a mutant in which a spent message has an effect. This needs an exhaustive search.
+    /// Checks a mutant in which a supposedly obsolete (spent) message has an effect. This needs an
+    /// exhaustive search.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
         let built = (self.0)();
@@ -394,7 +406,8 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model in which a run can violate `property`.
+    /// Builds the model for finding a counterexample to `property`. For `SPENT`, that model must
+    /// keep spent messages in flight.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),

@@ -2,7 +2,8 @@
 
 use quorate::protocol::{ProcessId, ProcessSet};
 
-/// The maximum number of processes, because n processes have 2<sup>n-1</sup>-1 possible partitions.
+/// The maximum number of processes in a model with partitions. The limit exists because n processes
+/// can be partitioned in 2<sup>n-1</sup>-1 ways.
 pub const PROCESSES_MAX: u16 = 16;
 
 /// Every partition into two groups, each represented by the group without process 0.
@@ -19,7 +20,8 @@ pub fn cuts(processes: usize) -> impl Iterator<Item = ProcessSet> {
     })
 }
 
-/// Every one-way partition, each represented by the group that can send but not receive across it.
+/// Lists every one-way partition. Each is represented by the group whose incoming messages are
+/// blocked.
 ///
 /// # Panics
 ///

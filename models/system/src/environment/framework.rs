@@ -6,7 +6,8 @@ use serde::Serialize;
 
 use super::{Disk, Environment, Timers};
 
-/// 7!, the limit on permutations. Each part of a state is stored once per permutation.
+/// The maximum number of permutations (7 factorial). The limit exists because each process state,
+/// message and view is stored once per permutation.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.

@@ -137,14 +137,16 @@ impl Environment {
     /// The value of `drops`, `crashes`, `down_max` or `partitions` that sets no limit.
     pub const UNLIMITED: u8 = u8::MAX;
 
-    /// Counts a fault. A counter stops below [`Self::UNLIMITED`], so it never reaches that bound.
+    /// Increments a fault counter. It saturates just below [`Self::UNLIMITED`], so an unlimited
+    /// budget never runs out.
     #[inline]
     pub(crate) fn count(faults: &mut u8) {
         *faults += u8::from(*faults < Self::UNLIMITED - 1);
     }
 
-    /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process campaign: that is
-    /// [`Campaigns::Leader`] with timers that never become accurate. A `System` ignores this.
+    /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process start elections.
+    /// This is the case under [`Campaigns::Leader`] if timers never become accurate. A plain
+    /// `System` has no such restriction.
     pub fn has_one_campaigner(&self) -> bool {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }

@@ -1,4 +1,4 @@
-//! Defines the keys under which a record caches its derived values.
+//! Defines the keys under which a process, outbox, message or view caches values computed from it.
 
 use super::Id;
 use super::index::ID_BITS;
@@ -23,15 +23,15 @@ pub enum Derived {
     Submitted,
     /// The view after outputs.
     Outputs,
-    /// The list of a part's forms under all permutations.
+    /// The list of the value's permuted copies, one for each permutation of the processes.
     Forms,
-    /// The set of the ballots or terms in a part.
+    /// The set of the ballots or terms in the value.
     Numbers,
-    /// The part under a renaming of its numbers.
+    /// The value after its ballots or terms are renamed.
     Renamed,
-    /// The outbox after the recorded messages of a list are sent.
+    /// Like `Sent`, but adds only the messages that `Application::is_recorded` selects.
     Recorded,
-    /// The outbox after a list of messages is sent in a system that has settled.
+    /// Like `Sent`, but for sends after stabilisation, when every copy is kept and delivered once.
     SentOnce,
 }
 

@@ -1,4 +1,5 @@
-//! Copies the addresses and hashes of records to per-thread arrays, so a look-up takes one load.
+//! Gives each thread flat arrays of references to the shared records, and of their hashes. A
+//! look-up by id then takes a single memory load.
 
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};

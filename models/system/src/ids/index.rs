@@ -8,10 +8,10 @@ use hashbrown::HashTable;
 
 use super::Id;
 
-/// The width of an id. The remaining bits of a row's key hold the kind of the key.
+/// The number of bits in an id. A `Row` key uses the remaining bits of its `u32` as a tag.
 pub const ID_BITS: u32 = 28;
 
-/// The ids of values that are stored elsewhere.
+/// A hash index from values to their ids. The caller stores the values themselves.
 #[derive(Default)]
 pub struct Index(Mutex<HashTable<(u64, Id)>>);
 

@@ -1,5 +1,5 @@
-//! Checks that spent messages change nothing. `reductions::forgetting` has the proof, and the
-//! four conditions that this module checks.
+//! Checks that spent messages, which the search removes as obsolete, really have no effect.
+//! `reductions::forgetting` lists the four conditions to check, and proves that they suffice.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -11,7 +11,7 @@ use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, Party};
 
-/// [`crate::Asked`] on ids.
+/// The result of the check: a [`crate::Asked`] with ids in place of typed values.
 pub struct Inquired {
     pub messages: usize,
     pub parts: usize,
@@ -19,10 +19,11 @@ pub struct Inquired {
     pub violation: Option<Violation>,
 }
 
-/// [`crate::Violation`] on ids: a message, and why it is not spent.
+/// A message that is wrongly treated as spent, and the reason. The typed form is
+/// [`crate::Violation`].
 pub type Violation = (Id, Fault);
 
-/// [`crate::Fault`] on ids.
+/// A [`crate::Fault`] with ids in place of typed values.
 pub enum Fault {
     Revived { before: Id, after: Id },
     RevivedByView,
@@ -32,7 +33,8 @@ pub enum Fault {
     Panics(Id, String),
 }
 
-/// The result of delivering a list of messages to a process. Numbers are indexes in the list.
+/// The result of delivering a list of messages to a process. Each `usize` is the index of a
+/// delivered message in that list.
 #[derive(Default)]
 pub struct Probed {
     /// The receiver's replies in order, except those that the network always loses.
@@ -91,7 +93,8 @@ impl Bits {
     }
 }
 
-/// Interned bit sets. Most conditions hold for the same process states, and so share a set.
+/// Interned bit sets. Each holds the states that satisfy one condition of a rule. Interning pays
+/// off because many conditions select the same states.
 #[derive(Default)]
 struct Sets {
     all: Vec<Bits>,
@@ -114,14 +117,16 @@ impl Sets {
 /// The distinct states of one process that the search has met, and the steps between them.
 struct Parts {
     all: Vec<Id>,
-    /// The indexes of the part before and after each step, and the request that the step needs.
+    /// Each step as `(before, after, request)`. The first two are indexes into `all`. `request` is
+    /// set if a request caused the step.
     steps: Vec<(u32, u32, Option<Id>)>,
-    /// The parts that take input, grouped by their volatile state.
+    /// The states that can accept input, as indexes into `all`, grouped by volatile state.
     live: Vec<Vec<u32>>,
     sets: Sets,
 }
 
-/// A message, with the sets in which each rule's conditions hold for it.
+/// A message under check. Each entry of `rules` gives the states in which one rule treats the
+/// message as spent.
 struct Checked {
     message: Message,
     rules: Vec<Rule>,
@@ -133,7 +138,8 @@ impl Checked {
     }
 }
 
-/// For each condition of a rule, the index of the set in which the condition holds.
+/// The sender states, receiver states and views in which a rule treats one message as spent. Each
+/// is an index into a `Sets`.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -154,7 +160,8 @@ struct Inquiry<'a> {
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches `is_answered_in_vain` by message, rule, reply and bit mask of the reply's rules.
+    /// Caches `is_answered_in_vain`. The key is `(message, rule, reply, mask)`, where `mask` holds
+    /// the rules that may make the reply spent.
     answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -216,7 +223,8 @@ impl<'a> Inquiry<'a> {
         self.check_that_answers_end()
     }
 
-    /// The index of a message. A new message is added, with the sets in which it is spent.
+    /// Returns the index of message `id` in `self.messages`. If the message is new, evaluates every
+    /// rule for it and appends it.
     fn number(&mut self, id: Id) -> usize {
         if let Some(&known) = self.numbers.get(&id) {
             return known;
@@ -324,7 +332,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers `messages` to the parts in `group`, which all have the same volatile state.
+    /// Delivers the spent ones among `messages` to process `at`, and checks the effects. All states
+    /// in `group` have the same volatile state, so only the first is stepped.
     fn deliver_to(
         &mut self,
         at: usize,
@@ -354,7 +363,8 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// The pairs of a rule and a receiver state in `group` for which message `number` is spent.
+    /// Lists the `(rule, receiver state)` pairs that make `self.messages[number]` spent. Considers
+    /// only the states in `group`, which belong to process `at`.
     fn spent_at(
         &self,
         at: usize,
@@ -370,7 +380,9 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Whether `answer`, the reply of `part`, is spent in every possible state of its destination.
+    /// Whether the reply to a spent message is itself spent, in every state that the reply's
+    /// destination can be in. `answer` is the reply, and `part` is the state of the replying
+    /// process.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),

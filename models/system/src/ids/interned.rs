@@ -65,7 +65,7 @@ pub(crate) fn content_hash<T: Hash>(value: &T) -> u128 {
     u128::from(high) << 64 | u128::from(low)
 }
 
-/// Estimates the size of a value by counting the writes that its `Hash` makes.
+/// Estimates the size of a value by hashing it and counting the calls to the hasher.
 pub(crate) fn size<T: Hash>(value: &T) -> u32 {
     struct Counter(u32);
     impl Hasher for Counter {

@@ -15,13 +15,15 @@ pub struct Invariants<'a> {
     /// The indexes of the properties that are still evaluated.
     open: Vec<usize>,
     reads_pairs: bool,
-    /// The arguments that violate no open invariant. A single process is paired with itself.
+    /// The pairs of process states that are known to satisfy every invariant in `open`. A single
+    /// process state is stored as a pair with itself.
     cache: Cache<()>,
     missing: Vec<Key>,
 }
 
 impl<'a> Invariants<'a> {
-    /// Selects up to 64 invariants of processes or pairs from the first `count` properties.
+    /// Selects up to 64 invariants from the first `count` properties. An invariant qualifies if it
+    /// reads one process or one pair of processes at a time.
     pub fn new(subject: &'a dyn Subject, count: usize) -> Self {
         let safety = outlines(subject).take_while(|it| !it.kind.is_liveness());
         let (open, scopes): (Vec<_>, Vec<_>) = (safety.take(count).enumerate())
@@ -46,8 +48,10 @@ impl<'a> Invariants<'a> {
         self.open.retain(is_open);
     }
 
-    /// Adds the invariants that the stable `state` violates to `violated`. If only the process
-    /// `changed` differs from a checked state, the arguments without that process are skipped.
+    /// Checks a state after stabilisation, and appends the violated invariants to `violated`.
+    ///
+    /// Pass `changed` if `state` differs from an already checked state in only that process. Then
+    /// only that process and its pairs are looked up in the cache.
     #[inline]
     pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>, violated: &mut Vec<usize>) {
         if self.open.is_empty() {

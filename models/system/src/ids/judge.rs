@@ -1,4 +1,8 @@
-//! Evaluates properties on one thread of a search, once for each distinct argument of their scope.
+//! Evaluates properties on one thread of a search, and caches the results.
+//!
+//! A property's *scope* declares what it reads, such as one process at a time. Each distinct input
+//! of that kind (an *argument*) is evaluated once. A *witness* is a counterexample to an invariant,
+//! or an example for a reachability property.
 
 use std::sync::atomic::Ordering;
 
@@ -13,15 +17,16 @@ use super::scope::{Reads, Scope};
 use super::state::{VIEW, parts};
 use super::{Action, Id, IdSystem, Message};
 
-/// At most 64 predicates of one scope, which are evaluated together.
+/// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// The index of each predicate among the properties or the planes.
+    /// For each predicate, the index of its property (or of its `Plane`, for a liveness predicate).
     indexes: Vec<usize>,
     predicates: Vec<T>,
-    /// Caches the arguments that witness none of the group's properties.
+    /// The inputs on which the predicates were already evaluated without finding a witness.
     cache: Cache<()>,
-    /// For planes: a bit for each predicate. For [`Judge::messages`]: a bit for each message.
+    /// Cached bit masks. `Judge::mark` stores which predicates are true. [`Judge::messages`] stores
+    /// which messages it has already checked.
     bits: Cache<u64>,
 }
 
@@ -35,7 +40,7 @@ impl<T> Group<T> {
         }
     }
 
-    /// The form of a state that the predicates read.
+    /// Returns the state or its canonical form, whichever the predicates read.
     fn form<'a>(&self, class: Class<'a>) -> &'a [Id] {
         match self.scope.of_canonical {
             true => class.canonical,
@@ -78,7 +83,8 @@ fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
     groups.retain(|group| !group.indexes.is_empty());
 }
 
-/// The properties of a subject, grouped by scope.
+/// Evaluates a model's properties. They are grouped by scope (the parts of a state that they read),
+/// so that each group can share a cache.
 pub struct Judge<'a> {
     subject: &'a dyn Subject,
     outlines: Vec<Outline>,
@@ -87,7 +93,7 @@ pub struct Judge<'a> {
     of_states: Vec<Group<Predicate>>,
     of_steps: Vec<Group<usize>>,
     planes: Vec<Group<Predicate>>,
-    /// The current state's arguments that are not cached yet.
+    /// A buffer for the cache keys that missed in the current state.
     missing: Vec<Key>,
 }
 
@@ -148,8 +154,9 @@ impl<'a> Judge<'a> {
         retain(&mut self.of_steps, open);
     }
 
-    /// Finds the properties that `class` witnesses, and adds them to `witnessed`. Arguments also in
-    /// `parent` are skipped, because the parent witnesses no open property.
+    /// Evaluates the state properties on `class`, and appends those with a witness to `witnessed`.
+    /// Skips the parts of the state that are unchanged from `parent`, because they were checked
+    /// there.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -189,8 +196,11 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Evaluates the per-message properties on `messages`, and adds those with a witness to
-    /// `witnessed`. Each message has an index within its link, so one look-up serves 64 messages.
+    /// Evaluates the per-message properties on `messages`, and appends those with a witness to
+    /// `witnessed`. `tuple` is the rest of the state.
+    ///
+    /// Each message comes with its index on its link. That index selects a bit in a cached mask, so
+    /// one cache entry covers 64 messages.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -217,7 +227,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Whether a step that changes no state can be a witness of an open property.
+    /// Whether some undecided property must also be evaluated on stuttering steps.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         (self.of_steps.iter()).any(|group| can_see_stuttering(system, &group.scope.reads))
@@ -241,7 +251,8 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // The flag is set before the tables store a step that breaks a promise.
+                // Skip the group while no promise is broken. This misses nothing, because the flag
+                // is set before the offending step is cached.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -257,7 +268,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Finds the `planes` that contain `class`, and adds their indexes to `containing`.
+    /// Evaluates the liveness predicates `planes` (goals, triggers and bounds) on `class`. Appends
+    /// the indexes of the true ones to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -272,7 +284,8 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Other scopes cache only the absence of a witness, but a plane needs the value.
+                // Use a cache only for `AllButNetwork`. The caches of the other scopes record just
+                // "no witness here", but liveness needs the predicate's actual value.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -307,7 +320,8 @@ pub fn action_key(action: Action) -> Key {
     }
 }
 
-/// A 128-bit hash of a state without its network. The hash of a process covers its id.
+/// A 128-bit hash of a state without its network. The process hashes can simply be summed, because
+/// each includes its process id.
 #[inline]
 pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     let counters = u128::from(state[1]) << 32 | u128::from(state[2]);
@@ -316,7 +330,8 @@ pub fn all_but_network(system: &IdSystem<'_>, state: &[Id]) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// A 128-bit hash of a state. The hash of a non-empty outbox covers its sender.
+/// A 128-bit hash of a state. The outbox hashes can simply be summed, because the hash of a
+/// non-empty outbox includes its sender.
 #[inline]
 pub fn whole_key(system: &IdSystem<'_>, state: &[Id]) -> Key {
     with_outboxes(system, state, all_but_network(system, state))
@@ -329,7 +344,8 @@ fn with_outboxes(system: &IdSystem<'_>, state: &[Id], [low, high]: Key) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// The parts in which a state differs from its parent. The part at index `i` has bit `i % 64`.
+/// Records where a state differs from its parent. A changed process or outbox at index `i` sets bit
+/// `i % 64` of its mask.
 #[derive(Clone, Copy)]
 struct Difference {
     processes: u64,
@@ -375,7 +391,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Visits the arguments of `reads` in `state`, except those that the parent state also has.
+/// Visits a cache key for each input that `reads` selects in `state`, such as each process or each
+/// pair. Skips the inputs that `new` shows to be unchanged from the parent state.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

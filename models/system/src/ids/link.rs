@@ -107,8 +107,9 @@ pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
     }
 }
 
-/// The lists of messages that a crash of the sender may lose. A bag loses any subset. A FIFO link
-/// loses a suffix, as a broken connection does. A set loses none, because delivery is optional.
+/// Lists every combination of messages that a crash of the sender may lose. A bag network loses any
+/// subset. A FIFO link loses a suffix, as a broken connection does. A set network loses nothing,
+/// because it never has to deliver a message anyway.
 pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
     let groups: Vec<&[H]> = match kind {
         NetworkKind::Set => Vec::new(),
@@ -123,8 +124,8 @@ pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>
     losses.map(|tails| tails.concat()).collect()
 }
 
-/// Splits the messages into those that fit their links and the older ones that do not. Spent
-/// messages have a capacity of their own, so that they displace no others.
+/// Keeps the newest `link_max` messages of each link, and returns `(kept, lost)`. Spent (obsolete)
+/// messages are counted separately, so they never displace a live message.
 pub fn push_out<H: Handle>(
     in_flight: &[H],
     link_max: u8,

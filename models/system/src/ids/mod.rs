@@ -50,10 +50,11 @@ use renumbering::NumberCache;
 use spent::PastCache;
 use tables::Tables;
 
-/// Identifies a process state, outbox, view, message, timer, request or list within one system.
+/// Identifies an interned value within one system: a process state, outbox, application view,
+/// message, timer, request or list.
 pub type Id = u32;
 
-/// A message with its link.
+/// The id of a message, with its sender and receiver.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Message {
     pub id: Id,
@@ -61,7 +62,8 @@ pub struct Message {
     pub to: ProcessId,
 }
 
-/// [`crate::Action`] on ids. The variants have the same order, because random walks depend on it.
+/// A [`crate::Action`] with ids in place of typed values. Both enums list their variants in the
+/// same order, because random walks depend on that order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Action {
     Deliver(Message),
@@ -79,7 +81,8 @@ pub enum Action {
 }
 
 impl Action {
-    /// The only process that the action can change, and the input to that process.
+    /// Returns the process that takes this action, and its input. No other process can change.
+    /// Returns `None` if the action affects only the environment.
     #[inline]
     pub fn input(self) -> Option<(ProcessId, Input)> {
         Some(match self {
@@ -120,14 +123,14 @@ pub struct Outcome {
     pub outputs: Option<Id>,
 }
 
-/// A change of a view.
+/// An event that updates the application's view: a submitted request, or the outputs of a step.
 #[derive(Clone, Copy, Debug)]
 pub enum News {
     Submitted(Id),
     Outputs(Id),
 }
 
-/// The subject of one condition in a rule for spent messages.
+/// Selects one of the three conditions in a rule for spent (obsolete) messages.
 #[derive(Clone, Copy, Debug)]
 pub enum Party {
     Sender,
@@ -147,7 +150,8 @@ pub enum Note {
     Stabilised,
 }
 
-/// Callbacks into the typed protocol and application, which the tables use on a miss.
+/// Callbacks into the typed protocol and application. The engine calls them when its tables have no
+/// cached result.
 pub trait Code {
     /// A process before its first start.
     fn blank(&self, process: ProcessId) -> Id;
@@ -157,7 +161,7 @@ pub trait Code {
     /// The view after a request or outputs.
     fn view_after(&self, view: Id, news: News) -> Id;
 
-    /// [`crate::Application::exercises`], on two states of one process.
+    /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool;
 
     /// The order of two messages by value.
@@ -166,7 +170,7 @@ pub trait Code {
     /// The kind of a timer that is set at a process.
     fn timer_kind(&self, process: Id, timer: Id) -> TimerKind;
 
-    /// Sets `withheld` to whether the application withholds each of `timers` in `state`.
+    /// Sets `withheld[i]` if the application forbids `timers[i]` to fire in `state`.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
     /// See [`crate::renumbering::bound_unstable_campaigns`].
@@ -175,10 +179,11 @@ pub trait Code {
     /// See [`crate::Settling::retrying`].
     fn is_retried(&self, request: Id) -> bool;
 
-    /// Adds the requests of [new work](crate::NewWork) in a state.
+    /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// The same view at another [stage](tables::ViewRecord::stage).
+    /// Returns a copy of `view` in which the [progress](tables::ViewRecord::stage) of the `NewWork`
+    /// client is `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
     /// [`crate::Application::is_recorded`].
@@ -190,10 +195,12 @@ pub trait Code {
     /// [`crate::Application::progress`] of a process, or the size of a view.
     fn progress(&self, part: Part) -> u32;
 
-    /// Sets bit `r` of `rules[i]` if `parts[i]` meets the condition of rule `r` for `message`.
+    /// Evaluates the rules that mark `message` as spent (obsolete). `parts` holds states of
+    /// `party`. Sets bit `r` of `rules[i]` if `parts[i]` meets rule `r`'s condition on that party.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
-    /// Renumbered variants of the `sent` messages, which the check of spent messages also covers.
+    /// Returns copies of the `sent` messages with other ballots or terms. The check of spent
+    /// messages must cover these copies too.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
@@ -214,7 +221,7 @@ pub enum Part {
     View(Id),
 }
 
-/// A [`crate::System`] on ids.
+/// A type-erased [`crate::System`], which works on ids instead of typed values.
 #[derive(Clone, Copy)]
 pub struct IdSystem<'a> {
     pub tables: &'a Tables,
@@ -228,17 +235,20 @@ pub struct Scratch {
     /// The results of [`Code::past`].
     past: PastCache,
     numbers: NumberCache,
-    /// A state for trial steps.
+    /// A buffer for the result of a trial step, which tests whether a delivery changes the state.
     trial: Vec<Id>,
     /// The event log, if steps are recorded.
     pub notes: Option<Vec<Note>>,
-    /// Whether states lack messages, so that guards must not read the network.
+    /// Whether timer guards are forbidden to read the network. The subsumption search sets this,
+    /// because it stores most messages outside the state.
     hides_network: bool,
-    /// Whether only the stage of the view may change after the system has settled.
+    /// Whether to ignore outputs between stabilisation and the first request of the `NewWork`
+    /// client. This is set if no liveness goal reads the application's view.
     keeps_view: bool,
-    /// Whether messages to processes that are down stay in flight after the system has settled.
+    /// Whether to keep messages to crashed processes in flight after stabilisation. Normally they
+    /// are dropped.
     holds_messages: bool,
-    /// Whether every process that could campaign may do so, out of turn.
+    /// Whether to disable the rule that processes take turns to start elections.
     ignores_turns: bool,
 }
 
@@ -251,7 +261,8 @@ impl Scratch {
         }
     }
 
-    /// Scratch space for stepping tuples, which hides the network from guards.
+    /// Scratch space for the subsumption search. Its states omit most messages, so timer guards
+    /// must not read the network.
     pub fn hiding_network() -> Self {
         Self {
             hides_network: true,

@@ -19,7 +19,8 @@ use super::scope::{Reads, Scope};
 use super::state::{Counters, State, hash_parts, part_hashes};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// A typed model with its properties and fairness assumptions.
+/// The model under check, with its properties and fairness assumptions. This trait hides the
+/// protocol's types from the engine.
 pub trait Subject: Sync {
     fn system(&self) -> IdSystem<'_>;
 
@@ -28,7 +29,7 @@ pub trait Subject: Sync {
     /// How the canonical form of a state is found.
     fn reduction(&self) -> Reduction;
 
-    /// The code for [`Reduction::Numbers`].
+    /// The callbacks that find and rename ballots or terms, for [`Reduction::Numbers`].
     fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
 
     /// Computes the canonical form of `state` with the typed function: see [`Reduction::Typed`].
@@ -44,16 +45,17 @@ pub trait Subject: Sync {
     /// Evaluates at most 64 `predicates` on `state`, and sets a bit for each true predicate.
     fn evaluate(&self, state: Class<'_>, network: Network, predicates: &[Predicate]) -> u64;
 
-    /// Sets a bit for each of `properties` (at most 64) that the step witnesses.
+    /// Evaluates at most 64 `properties` on a step. Sets bit `i` if the step is a witness (an
+    /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Whether the state, restricted to `processes`, witnesses a property. The property's scope
-    /// must allow this restriction.
+    /// Whether `state` is still a witness for `property` when only `processes` are kept. The
+    /// property's scope must allow omitting the other processes.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
 
-    /// The sentences of a step: its action, and then its events.
+    /// Describes a step: one sentence for the action, then one for each event that it causes.
     fn sentences(&self, state: &[Id], action: Action) -> Vec<String>;
 
     /// See [`crate::Application::recognises`].
@@ -71,7 +73,7 @@ pub trait Subject: Sync {
 /// A fairness assumption: its name, its strength, and the address of its function.
 pub type Assumption = (&'static str, Strength, usize);
 
-/// The properties of a subject.
+/// Lists the metadata of each property of `subject`.
 pub fn outlines(subject: &dyn Subject) -> impl Iterator<Item = Outline> {
     (0..).map_while(|index| subject.property(index).cloned())
 }
@@ -87,7 +89,7 @@ pub enum Reduction {
     None,
     Orbits,
     Numbers,
-    /// A canonical form that the engine has no tables for.
+    /// A custom canonical form. The engine has no tables for it, and calls the typed function.
     Typed,
 }
 
@@ -101,7 +103,8 @@ pub struct Class<'a> {
 /// A state, an action, and the next state.
 pub type ClassStep<'a> = (Class<'a>, Action, Class<'a>);
 
-/// Whether a typed state includes its messages. Typed outboxes are allocated only on demand.
+/// Whether to include the messages when converting ids to a typed state. Hiding them avoids
+/// allocating typed outboxes.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Network {
     Shown,
@@ -116,20 +119,21 @@ pub enum Predicate {
     In(Plane),
 }
 
-/// A property without its functions.
+/// The metadata of a property: everything except its predicates.
 #[derive(Clone)]
 pub struct Outline {
     pub name: &'static str,
     pub expected: bool,
     pub kind: Kind,
-    /// The scope of the goal. `trigger` and `bound` are the scopes of the other predicates.
+    /// The parts of a state that the main predicate reads. `trigger` and `bound` give the same for
+    /// the other predicates, if the property has them.
     pub goal: Scope,
     pub trigger: Option<Scope>,
     pub bound: Option<Scope>,
 }
 
 impl Outline {
-    /// Whether the expected verdict comes with a run.
+    /// Whether the search is expected to find an example or a counterexample for this property.
     pub fn expects_witness(&self) -> bool {
         self.expected == matches!(self.kind, Kind::Sometimes | Kind::SomeStep)
     }
@@ -143,7 +147,7 @@ pub enum Kind {
     EveryStep,
     SomeStep,
     Eventually,
-    /// Holds the number of cases.
+    /// A leads-to property with this many independent trigger/goal pairs, such as one per process.
     LeadsTo(usize),
     InfinitelyOften,
     EventuallyAlways,
@@ -158,14 +162,14 @@ impl Kind {
     }
 }
 
-/// The model of a subject, without a quotient.
+/// Wraps a `Subject` as a Stateright model, without merging equivalent states.
 #[derive(Clone, Copy)]
 pub struct Unreduced<'a>(pub &'a dyn Subject);
 
-/// The model of a subject, whose states are equivalence classes.
+/// Wraps a `Subject` as a Stateright model whose states are equivalence classes.
 pub type IdModel<'a> = Quotient<Unreduced<'a>>;
 
-/// A run of states without their classes.
+/// A run of concrete states, without their canonical forms.
 #[derive(Clone)]
 pub struct IdRun {
     pub initial: State,
@@ -184,7 +188,7 @@ impl IdRun {
     }
 }
 
-/// A state that hashes as its typed form does.
+/// A state stored as ids. It has the same hash as the corresponding `SystemState`.
 #[derive(Clone, Debug)]
 pub struct IdState {
     pub ids: State,
@@ -229,7 +233,8 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// The first fairness class of an action, among the assumptions `0..assumptions`.
+    /// Tries the first `assumptions` fairness assumptions in order. Returns the first fairness
+    /// class that contains `action`.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -282,7 +287,7 @@ impl<'a> Canonicaliser<'a> {
         }
     }
 
-    /// The tables of [`Reduction::Numbers`].
+    /// Returns the helper that renames ballots or terms. Requires [`Reduction::Numbers`].
     pub fn renumberer<'b>(&'b self, system: &'b IdSystem<'b>) -> Renumberer<'b> {
         let code = self.code.as_deref().expect("the system has a numbering");
         Renumberer { system, code }
@@ -378,12 +383,13 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
     (model.model.0).evaluate(Class::of(state), Network::Shown, &[predicate]) != 0
 }
 
-/// Whether a step that changes no state can be a witness of a step property with this scope.
+/// Whether a step property that reads `reads` must also be evaluated on stuttering steps.
 #[inline]
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // The flag is set before the tables store a step that breaks a promise.
+        // Stuttering matters only once some promise is broken. This misses nothing, because the
+        // flag is set before the offending step is cached.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }
@@ -398,7 +404,8 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
         let reads = outline.goal.reads.clone();
         Arc::new(move |model, from, action, to| {
             let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
-            // The checker also passes `from == to` for an action that a full link blocks.
+            // `from == to` means either a stuttering step or an action blocked by a full link. Only
+            // the former counts as a step.
             let is_step = from.ids != to.ids || {
                 let system = subject.system();
                 can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)

@@ -7,10 +7,11 @@ use super::derived::Derived;
 use super::index::Records;
 use super::row::Row;
 
-/// A ballot or a term that canonical forms replace, paired with its owner or its kind.
+/// A ballot or a term that canonicalisation may rename, as `(value, tag)`. The tag identifies the
+/// owning process or the kind of number.
 pub type Number = (u64, u16);
 
-/// The distinct sets of numbers and renamings of a system.
+/// The interned sets of ballots or terms, and the interned renamings.
 #[derive(Default)]
 pub struct NumberTables {
     pub sets: Records<NumberSet>,
@@ -22,12 +23,13 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: Row<1, 16>,
-    /// Caches the renaming of a state that has this set, keyed by form and counters.
+    /// Caches the renaming for states with exactly these ballots or terms. The key encodes the
+    /// target `Form`, the crash count and the `stable` flag.
     pub renamings: Row<1, 4>,
 }
 
 pub struct RenamingRecord {
-    /// The numbers that change, sorted.
+    /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
     /// Caches the restriction of this renaming to each set.
     restrictions: Row<1, 16>,

@@ -21,11 +21,11 @@ use super::{Id, IdSystem, Part};
 /// The indexes of the permutations that map a state to its representative.
 pub type Smallest = SmallVec<[usize; 6]>;
 
-/// The images of a process, outbox, message or view under every permutation.
+/// The permuted copies of a process, outbox, message or view, indexed by permutation.
 #[derive(Clone, Copy)]
 struct Forms<'a> {
     all: &'a [Id],
-    /// The smallest hash among the images.
+    /// The smallest hash among the copies. It is invariant under permutation.
     signature: u128,
 }
 
@@ -85,7 +85,8 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Applies a permutation other than the identity, if any. The result may equal `state`.
+    /// Returns a permuted copy of `state`. The state's hash picks the permutation, avoiding the
+    /// identity if possible. The copy may still equal `state`.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -104,7 +105,7 @@ impl<'a> IdSystem<'a> {
         self.view_forms(view).all[at]
     }
 
-    /// The images of `message`, indexed by permutation.
+    /// The permuted copies of `message`, indexed by permutation.
     pub fn message_forms(&self, message: Id) -> &'a [Id] {
         let permuted = |_, to: &Permutation| self.code.permuted(Part::Message(message), to);
         let hash = |id| self.tables.message(id).hash;
@@ -145,21 +146,24 @@ impl<'a> IdSystem<'a> {
         });
     }
 
-    /// Permutes the counters that contain process ids: the partition and the last campaigner.
+    /// Permutes the two fields of `Counters` that hold process ids: the partition, and the process
+    /// that last started an election.
     fn permuted_counters(&self, state: &[Id], to: &Permutation) -> (u16, Option<ProcessId>) {
         let counters = Counters::read(state);
         let mut cut = counters.cut;
         if cut != 0 {
             cut = cut_bits(cut_set(cut).permuted(to));
         }
-        // A two-way partition has one form: the side without process 0.
+        // A two-way partition is stored as the side without process 0. If the permutation moved
+        // process 0 into this side, take the complement.
         if !self.tables.environment.one_way && cut & 1 == 1 {
             cut ^= cut_bits(self.tables.process_ids().collect());
         }
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// The images of a part. `row` caches them, followed by the image with the smallest hash.
+    /// Returns all permuted copies of a value, and caches them in `row`. The cached list has one
+    /// extra entry at the end: the copy with the smallest hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

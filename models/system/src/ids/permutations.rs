@@ -15,18 +15,20 @@ pub struct Symmetry {
     pub interchangeable: Vec<ProcessSet>,
     /// Every permutation within `interchangeable`, with its inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Maps ranks to the list of permutations that sort the processes by rank.
+    /// For each ranking of the processes, caches the list of permutations that sort them by rank.
     pub sorting: Memo<Ranks, Id>,
-    /// The number of states in the orbits that were counted.
+    /// The sum of the sizes of the orbits visited so far.
     pub states: AtomicUsize,
-    /// How many permuted states had their properties compared. `differs` records a mismatch.
+    /// The number of permuted states on which the properties were re-evaluated. `differs` is set if
+    /// a permutation ever changed a result.
     pub compared: AtomicUsize,
     pub differs: AtomicBool,
     /// The names of the liveness properties, which are not checked on orbits.
     pub left_out: Vec<&'static str>,
 }
 
-/// The rank of each process's signature within its set of interchangeable processes.
+/// The rank of each process among its interchangeable peers, ordered by a permutation-invariant
+/// hash.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {
@@ -63,7 +65,8 @@ impl Symmetry {
         }
     }
 
-    /// The indexes of all permutations except the identity, rotated by `content_hash`.
+    /// Lists the indexes of all permutations except the identity. `content_hash` picks the first
+    /// index, and the list wraps around.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

@@ -1,7 +1,8 @@
 //! Computes canonical forms of states by renumbering their ballots or terms.
 //!
-//! Each part has a set of numbers. The union of these sets chooses a renaming, and the renaming
-//! maps each part to another part. Tables cache the sets, the renamings and the renamed parts.
+//! Here a *number* is a ballot or a term. To canonicalise a state, collect the numbers in its
+//! processes and messages, choose a renaming for that set, and apply it to each process and outbox.
+//! Tables cache the results of all three steps.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,18 +13,19 @@ pub use super::number_tables::Number;
 use super::state::{Counters, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// The new value of each number. A number that is missing keeps its value.
+/// Maps each ballot or term to its new value. One without an entry keeps its value.
 pub type Renaming = BTreeMap<Number, u64>;
 
-/// [`crate::Numbering`] on ids.
+/// A type-erased `Numbering`: callbacks that find and rename ballots or terms.
 pub trait NumberCode {
-    /// The numbers in a process or a message.
+    /// The ballots or terms in a process or a message.
     fn numbers(&self, part: Part) -> BTreeSet<Number>;
 
     /// Applies `renaming` to a process or a message.
     fn renamed(&self, part: Part, renaming: &Renaming) -> Id;
 
-    /// The renaming that converts a state with `numbers` and `counters` to `form`.
+    /// Chooses the renaming that converts a state to `form`, given the state's ballots or terms
+    /// (`numbers`) and its `counters`.
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
@@ -31,17 +33,19 @@ pub trait NumberCode {
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
-    /// A member with higher numbers, whose steps are compared with those of the canonical form.
+    /// An equivalent state with higher ballots or terms. The soundness check compares its steps
+    /// with those of the canonical state.
     Raised,
 }
 
 /// A per-thread cache in front of the shared renumbering tables.
 #[derive(Default)]
 pub struct NumberCache {
-    /// The hash of the set of numbers in each part, or 0 if it is not known yet.
+    /// For each process state, the hash of its set of ballots or terms, or 0 if not yet computed.
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
-    /// The canonical renaming, keyed by the sum of the hashes of a state's number sets.
+    /// Caches the renaming that makes a state canonical. The key is the sum of the hashes above,
+    /// over the state's processes and outboxes, plus its crash count and `stable` flag.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }
@@ -56,7 +60,7 @@ fn recall(known: &mut Vec<u128>, id: Id, compute: impl FnOnce() -> u128) -> u128
     known[at]
 }
 
-/// A system with the code that finds and replaces its numbers.
+/// Renames the ballots or terms in the states of a system.
 #[derive(Clone, Copy)]
 pub struct Renumberer<'a> {
     pub system: &'a IdSystem<'a>,
@@ -110,14 +114,15 @@ impl Renumberer<'_> {
         })
     }
 
-    /// Renumbers `state` in place. `choose` maps the state's numbers to a renaming.
+    /// Renumbers `state` in place. `choose` receives the state's ballots or terms, and returns the
+    /// renaming to apply.
     pub fn by(self, choose: &dyn Fn(&[Number]) -> Renaming, state: &mut [Id]) {
         let tables = &self.system.tables.numbers;
         let renaming = choose(&tables.sets.get(self.numbers(state)).numbers);
         self.rename(state, tables.renaming(renaming));
     }
 
-    /// The set of all numbers in a state.
+    /// Returns the id of the set of all ballots or terms in `state`.
     pub fn numbers(self, state: &[Id]) -> Id {
         let (processes, outboxes) = parts(state);
         let processes = processes.iter().map(|id| self.in_part(Part::Process(*id)));

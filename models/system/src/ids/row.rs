@@ -1,4 +1,5 @@
-//! The row of one part in a transition table: a small map that threads share without a lock.
+//! A small map that threads share without a lock. Each interned value, such as a process state,
+//! uses one to cache its transitions.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -6,15 +7,17 @@ use std::sync::atomic::{AtomicU32, Ordering};
 const VACANT: u32 = 0;
 /// The key of a slot whose value is being written.
 const BUSY: u32 = u32::MAX;
-/// The number of candidate slots for a key in a level. If all are taken, the next level is tried.
+/// The number of slots probed for a key in one table. If all are taken, probing continues in the
+/// next overflow table (`Level`).
 const WINDOW: usize = 4;
-/// The ratio between the sizes of consecutive levels.
+/// Each overflow table is this many times as large as the previous table.
 const GROWTH: usize = 4;
 
-/// An insert-only map whose values have `WORDS` words. A key must not be 0 or `u32::MAX`. The first
-/// level has `INLINE` slots, which must be a power of two.
+/// An insert-only map from `u32` to `[u32; WORDS]`. A key must not be 0 or `u32::MAX`. The first
+/// table has `INLINE` slots, and `INLINE` must be a power of two.
 ///
-/// A value is a function of its key. If two threads insert a key at once, it may be stored twice.
+/// If two threads insert the same key at once, it may be stored twice. This is harmless, because a
+/// key always maps to the same value.
 pub struct Row<const WORDS: usize, const INLINE: usize> {
     slots: [Slot<WORDS>; INLINE],
     more: OnceLock<Level<WORDS>>,
@@ -57,7 +60,7 @@ impl<const WORDS: usize> Slot<WORDS> {
     }
 }
 
-/// The slots of a level that a key may occupy, in order.
+/// The slots to probe for `key`, in order.
 #[inline]
 fn window<T>(slots: &[T], key: u32) -> impl Iterator<Item = &T> {
     let first = (u64::from(key).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 34) as usize;

@@ -1,22 +1,27 @@
 //! A *scope* declares which parts of a state a predicate reads.
 //!
-//! `Condition` is a released type that holds plain functions, so it has no field for a scope. A
-//! scoped predicate therefore owns its [`Scope`], and states it when [`ask`] calls it. A function
-//! that only wraps a scoped predicate cannot answer, because it may read more or negate the result.
+//! `Condition` holds plain functions, and cannot gain a scope field without breaking the public
+//! API. So each scoped predicate carries its own [`Scope`]. To read it, [`ask`] sets a thread-local
+//! flag and calls the predicate, which then reports its scope instead of evaluating.
+//!
+//! A wrapper around a scoped predicate does not inherit the scope, because the wrapper may read
+//! more of the state or negate the result.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Weak};
 
-/// The parts of a state that a predicate reads, called its arguments. A state is a witness if one
-/// of its arguments is, so the search evaluates the predicate only when an argument is new.
+/// The parts of a state that a predicate reads. With `EachProcess`, for example, an invariant is
+/// violated if any single process violates it. The search then needs to evaluate the predicate only
+/// when it meets a new process state.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
     /// The whole state: there is no cache.
     Everything,
     /// The processes, the view and the counters, together.
     AllButNetwork,
-    /// The processes that are up and the stage of new work, together. Only goals have this scope.
+    /// All running processes, together with the progress of the `NewWork` client. Only liveness
+    /// goals have this scope.
     Running,
     View,
     EachProcess,
@@ -24,14 +29,15 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
-    /// The view and the recorded messages, together.
+    /// The view, together with the messages that `Application::is_recorded` selects.
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Whether a process breaks a promise in a step.
+    /// Only whether the step breaks a promise (an assertion about one call of the protocol).
     Promise,
-    /// The property that a renumbering preserves steps, under the fairness assumptions with these
-    /// addresses. The search compares the steps on ids first.
+    /// Marks the built-in property that renumbering preserves transitions, for which the search has
+    /// a fast path on ids. The list identifies the property's fairness assumptions by function
+    /// address.
     SameSteps(Vec<usize>),
 }
 
@@ -42,7 +48,7 @@ impl Reads {
     }
 }
 
-/// The parts and the form of a state that a predicate reads.
+/// The parts of a state that a predicate reads, and whether the state is canonicalised first.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scope {
     pub reads: Reads,
@@ -72,7 +78,7 @@ pub enum Reply {
 }
 
 thread_local! {
-    /// The identity of the predicate that this thread is asking.
+    /// The address of the predicate whose scope this thread is querying, if any.
     static ASKED: Cell<Option<usize>> = const { Cell::new(None) };
     static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
 }
@@ -82,8 +88,8 @@ pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
 
-/// Asks the predicate with this [`address`] for its scope. `call` must call it with valid
-/// arguments, because a predicate without a scope is simply evaluated.
+/// Queries the scope of the predicate at this [`address`]. `call` must invoke the predicate with
+/// valid arguments, because an unscoped predicate ignores the query and runs normally.
 pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     let outer = (ASKED.replace(Some(predicate)), REPLY.take());
     let called = catch_unwind(AssertUnwindSafe(call));
@@ -92,7 +98,8 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// Whether the current call only queries the scope of `predicate`. If so, stores the reply.
+/// A scoped predicate calls this first, with its own address. If `ask` is querying that predicate,
+/// stores `reply()` and returns `true`, so the predicate can skip its evaluation.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;
@@ -104,7 +111,8 @@ pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     asked == predicate
 }
 
-/// A function that knows its own [`address`].
+/// Allocates a closure in an `Arc`. `function` builds the closure, and receives its future
+/// [`address`].
 pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }

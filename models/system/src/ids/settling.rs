@@ -20,8 +20,9 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// Whether a settling system is past step 1 (see the module comment). Beyond that step, the
-    /// only safety properties evaluated are [`Invariants`](super::invariants::Invariants).
+    /// Whether a settling system has stabilised, or has exceeded the environment's limits on
+    /// crashes. From then on, the search checks no safety properties except
+    /// [`Invariants`](super::invariants::Invariants).
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -44,7 +45,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// Whether the system settles and has stabilised in this state.
+    /// Whether the system was set up with `settle`, and `state` is after stabilisation.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -57,13 +58,15 @@ impl IdSystem<'_> {
             && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
     }
 
-    /// The progress of new work.
+    /// The progress of the `NewWork` client, which starts after stabilisation. It is 0 before the
+    /// client's first request.
     #[inline]
     pub fn stage(&self, state: &[Id]) -> u8 {
         self.view(state[VIEW]).stage
     }
 
-    /// Whether an action after stabilisation submits new work, as opposed to a retry.
+    /// Whether `action` is a request of the `NewWork` client, rather than a retry by the
+    /// application. Applies only after stabilisation.
     #[inline]
     pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
         let Action::Submit(to, request) = action else {
@@ -78,7 +81,7 @@ impl IdSystem<'_> {
         processes.filter(|it| !it.is_up).map(|it| it.id).collect()
     }
 
-    /// [`IdSystem::actions`] of a system that settles.
+    /// Implements [`IdSystem::actions`] for a system that was set up with `settle`.
     pub(super) fn settling_actions(
         &self,
         settles: &Settles,
@@ -93,7 +96,8 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.code.new_requests(state, &mut new);
-            // Once new work has begun, its next request takes priority over timeouts.
+            // Once the `NewWork` client has started, its next request takes priority over timeouts
+            // and retries.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();

@@ -15,14 +15,16 @@ const FALSE_TIMEOUTS: &str = "false-timeouts";
 /// The fault in which a message is delivered while another is in flight on its link.
 const REORDERING: &str = "reordering";
 
-/// Whether one run shows all the signs.
+/// Whether a single run exercises all the features and faults in `signs`. Returns `None` if the
+/// search is inconclusive.
 pub fn are_shown_together(
     subject: &dyn Subject,
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // The events of a step depend on the action and on the state of the process that takes it,
-    // even if that state does not change: a Raft server grants or denies a pre-vote in this way.
+    // Caches the signs that each step shows. The key includes the state of the acting process even
+    // if the step leaves it unchanged, because the events still depend on it. For example, a Raft
+    // server grants or denies a pre-vote without changing state.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -33,7 +35,8 @@ pub fn are_shown_together(
     );
     let found = occur_together(&model, signs.len(), states_max, &mut |from, action, to| {
         let (from, to) = (&from.ids, &to.ids);
-        // Stabilise only when the fault budget is used up, or fault-free runs swamp the search.
+        // Stabilise only after the fault budget is used up. Otherwise fault-free runs would swamp
+        // the search.
         let used = Counters::read(from);
         if *action == Action::Stabilise && (used.crashes, used.drops, used.partitions) != budget {
             return None;
@@ -50,7 +53,8 @@ pub fn are_shown_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // A search that skipped steps does not show that there is no such run.
+    // If the system stabilises, the search above skipped some steps, so "not found" is
+    // inconclusive.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

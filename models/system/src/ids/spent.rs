@@ -1,4 +1,5 @@
-//! Removes spent and lost messages from states. `reductions::forgetting` says when that is sound.
+//! Removes spent (obsolete) messages from states, along with messages that the model always loses.
+//! `reductions::forgetting` explains when that is sound.
 
 use quorate::protocol::ProcessId;
 
@@ -7,14 +8,16 @@ use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
 use super::{Id, IdSystem, Message, Party, Scratch};
 
-/// The messages that a step can have made spent. Spentness depends only on the sender, the
-/// receiver and the view, and a step changes at most one process.
+/// The messages to re-examine after a step, because they may have become spent (obsolete). Whether
+/// a message is spent depends only on its sender, its receiver and the view. A step changes at most
+/// one process.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
     /// The messages from and to a process whose state changed.
     Process(ProcessId),
-    /// The messages from a process that sent without changing its state.
+    /// The outgoing messages of a process. Used when the step sent messages but left the process
+    /// unchanged.
     Outbox(ProcessId),
 }
 
@@ -22,7 +25,8 @@ pub(super) enum Touched {
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
-    /// Removes the touched messages that are spent or always lost.
+    /// Examines the messages that `touched` selects, and removes those that are spent or always
+    /// lost.
     #[inline]
     pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
         if !self.tables.forgetting.is_on {
@@ -70,7 +74,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Whether spent messages are removed, and the receiver meets the condition of some rule.
+    /// Whether the receiver's state satisfies some rule for spent messages. This is necessary for
+    /// `message` to be spent, but not sufficient. Always `false` if the model keeps spent messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -83,7 +88,8 @@ impl IdSystem<'_> {
             && self.past(message.id, Party::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` meets all three conditions of some rule for spent messages.
+    /// Whether `message` is obsolete: some rule's conditions on the sender, the receiver and the
+    /// view all hold.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -106,7 +112,8 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// A bit mask of the rules whose condition on `party` holds for `part` and `message`.
+    /// Evaluates each spent-message rule's condition on `party`, whose state is `part`. Returns a
+    /// mask with one bit set for each rule whose condition holds.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);
@@ -123,16 +130,18 @@ impl IdSystem<'_> {
     }
 }
 
-/// A direct-mapped cache of [`Code::past`](super::Code::past). A slot is one word, and the slots of
-/// a part are adjacent, because a step asks about several messages of one process.
+/// A direct-mapped cache of [`Code::past`](super::Code::past). Each slot packs a key and a result
+/// into one `u64`. Entries for the same process state are adjacent in memory, because a step looks
+/// up several messages of one process.
 #[derive(Default)]
 pub(super) struct PastCache(Slots<u64>);
 
 impl PastCache {
-    /// The number of bits for rules in a slot. A result that needs more bits is not cached.
+    /// The number of bits left in a slot for the result, a mask of rules. A wider mask is not
+    /// cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
-    /// The key of a slot, which is not zero, and its hash.
+    /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.
     #[inline]
     fn key(message: Id, party: Party, part: Id) -> (u64, usize) {
         let row = u64::from(part) << 2 | (party as u64 + 1);

@@ -1,4 +1,5 @@
-//! A state is a slice of ids: the view, two words of [`Counters`], the processes and the outboxes.
+//! Lays out a state as a slice of `u32`s: the id of the view, two entries of packed [`Counters`],
+//! one id per process, and one id per outbox.
 
 use std::hash::{Hash, Hasher};
 
@@ -16,7 +17,7 @@ const PARTS: usize = 3;
 /// An owned state.
 pub type State = SmallVec<[Id; 16]>;
 
-/// The number of words in a state with the given number of processes.
+/// The length of a state's slice in a system with this many processes.
 pub fn width(processes: usize) -> usize {
     PARTS + 2 * processes
 }
@@ -141,7 +142,7 @@ pub fn hash_parts<H: Hasher>(
     (counters.stable, counters.campaigned).hash(hasher);
 }
 
-/// A state that hashes by its contents.
+/// Wraps a state so that its hash depends on the interned values, not on their ids.
 pub struct Contents<'a>(pub &'a IdSystem<'a>, pub &'a [Id]);
 
 impl Hash for Contents<'_> {

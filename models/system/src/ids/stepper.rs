@@ -51,10 +51,11 @@ pub fn search<'a>(
     explore_with(model, properties, fairness, settings, &stepper)
 }
 
-/// A stored state is its ids, followed by those of its canonical form if there is a reduction.
+/// Generates and checks successor states on one thread. It stores a state as a slice of ids. With a
+/// reduction, the ids of the canonical form follow in the same slice.
 struct IdStepper<'a> {
     judge: Judge<'a>,
-    /// Replaces the judge after a system has settled.
+    /// Checks the states after stabilisation, where `judge` is not used.
     invariants: Invariants<'a>,
     directory: Directory<'a>,
     steps: Steps<'a>,
@@ -63,7 +64,7 @@ struct IdStepper<'a> {
     /// Whether the liveness graph omits the steps from states before stabilisation.
     skips_unstable_steps: bool,
     candidates: Vec<Id>,
-    /// How many words of `candidates` are in use.
+    /// The length of the prefix of `candidates` that is in use.
     used: usize,
 }
 
@@ -220,7 +221,8 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// A fast path for `Quotient::same_steps`. On `false`, the caller must evaluate that property.
+    /// A fast path for the property `Quotient::same_steps`. `true` means that the property holds
+    /// here. `false` is inconclusive, so the caller must then evaluate the property itself.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;
@@ -245,7 +247,8 @@ impl<'a> Steps<'a> {
         *lowered == *class.canonical && catch_unwind(AssertUnwindSafe(compare)).unwrap_or(false)
     }
 
-    /// The steps from `state`, each as its fairness class and its target's canonical fingerprint.
+    /// Lists the steps from `state`, sorted. Each entry holds the action's fairness class and the
+    /// fingerprint of the canonicalised successor.
     fn all_from(
         &mut self,
         system: &IdSystem<'_>,

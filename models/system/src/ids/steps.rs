@@ -24,7 +24,8 @@ impl IdSystem<'_> {
         state
     }
 
-    /// Adds the enabled actions. Explorer addresses depend on their order.
+    /// Appends the enabled actions. Their order must stay stable, because the Explorer's URLs for
+    /// runs depend on it.
     pub fn actions(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
         match &self.tables.settles {
             Some(settles) => self.settling_actions(settles, state, scratch, actions),
@@ -142,13 +143,15 @@ impl IdSystem<'_> {
         self.apply(state, action, next, scratch) && !self.overflows(next)
     }
 
-    /// The state after an enabled action, if that is a [step](Self::step).
+    /// Like [`step`](Self::step), but returns the next state. Returns `None` if the action changes
+    /// nothing or is blocked.
     pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
         let mut next = State::from_slice(state);
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
-    /// Whether an enabled action changes nothing. Only promises and step properties see such steps.
+    /// Whether an enabled action leaves the state unchanged. Such a step has no successor, but step
+    /// properties (including promises) are still evaluated on it.
     pub fn stutters(&self, state: &[Id], action: Action) -> bool {
         let mut next = State::from_slice(state);
         !self.apply(state, action, &mut next, &mut Scratch::default())
@@ -338,16 +341,17 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Removes the oldest messages of full links under `FullLinks::PushOut`. This runs after
-    /// `forget`, so that spent messages displace no other messages.
+    /// Removes the oldest messages of overfull links under `FullLinks::PushOut`. Call `forget`
+    /// first, so that obsolete messages do not displace live ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Only the actor's links can overflow, unless spent messages are kept: those have a
-        // separate capacity, and a message on any link may have become spent.
+        // Normally only the links from `actor` can overflow. If spent messages are kept, check
+        // every link: spent messages have a separate capacity, and the step may have made messages
+        // spent on any link.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

@@ -1,4 +1,4 @@
-//! Stores the record of each id, with its cached transitions.
+//! Stores the data and the cached transitions of each interned process, view, message and outbox.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -16,7 +16,7 @@ use super::row::Row;
 use super::{Id, IdSystem, Input, Message, News, Outcome, link};
 use crate::environment::{Environment, NetworkKind};
 
-/// Stands for `None` in a row.
+/// Encodes `None` where a `Row` stores an optional id.
 const NONE: Id = Id::MAX;
 
 /// The type-erased data of a system. The tables are freed with the system.
@@ -43,17 +43,18 @@ pub struct Tables {
     lists: Records<Box<[Id]>>,
 }
 
-/// How a system [settles](super::settling).
+/// The configuration of [partial synchrony](super::settling).
 pub struct Settles {
     /// The sets of processes that may stay down. The list is closed under subsets.
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
-    /// The last [stage](ViewRecord::stage) of new work, or 0 if there is no new work.
+    /// The [stage](ViewRecord::stage) at which the `NewWork` client has all its responses, or 0 if
+    /// there is no such client.
     pub last_stage: u8,
     /// Whether the search for safety should merge states.
     pub prefers_merging: bool,
-    /// Whether the steps that lead to stabilisation are withheld.
+    /// Whether stabilisation is temporarily disabled, along with the extra crashes that precede it.
     pub is_paused: AtomicBool,
 }
 
@@ -79,7 +80,7 @@ pub struct ProcessRecord {
     /// Whether the process is up and needs no flush before its next input.
     pub takes_input: bool,
     pub has_pending: bool,
-    /// Whether a recovery would find what the process believes to be durable.
+    /// Whether the disk, with the pending records applied, equals `Protocol::durable` of the state.
     pub reads_back: bool,
     /// The timers that are set.
     pub timers: Box<[Timer]>,
@@ -105,7 +106,8 @@ pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// The progress of [new work](crate::NewWork), from 0.
+    /// The progress of the [`NewWork`](crate::NewWork) client: requests submitted plus responses
+    /// received.
     pub stage: u8,
     pub derived: Row<1, 4>,
 }
@@ -123,12 +125,12 @@ pub struct MessageRecord {
 #[repr(C)]
 pub struct OutboxRecord {
     pub hash: u128,
-    /// A bit for each receiver of a message, by its id modulo 64.
+    /// A mask of the receivers. Bit `id % 64` is set if some message is addressed to process `id`.
     pub receivers: u64,
     pub in_flight: SmallVec<[Message; 4]>,
     /// Whether a link has more messages than the environment allows.
     pub is_overfull: bool,
-    /// Whether the network always loses one of the messages.
+    /// Whether `Application::is_lost` is true of any message in this outbox.
     pub has_lost: bool,
     pub derived: Row<1, 8>,
 }
@@ -226,7 +228,7 @@ impl ViewRecord {
     }
 }
 
-/// Messages that hash as a typed [`crate::Outbox`] does.
+/// Wraps a list of messages so that it has the same hash as the typed [`crate::Outbox`].
 struct OutboxContents<'a>(&'a Tables, &'a [Message]);
 
 impl Hash for OutboxContents<'_> {
@@ -363,14 +365,16 @@ impl IdSystem<'_> {
         })
     }
 
-    /// The lists of messages that a crash of an outbox's sender may lose.
+    /// Lists every combination of messages that `outbox` may lose when its sender crashes. Each
+    /// entry is the id of a list.
     pub fn crash_losses(&self, outbox: Id) -> &[Id] {
         let outbox = self.outbox(outbox);
         self.tables
             .list(outbox.derived.derive(Derived::CrashLosses, 0, || {
                 let environment = &self.tables.environment;
                 let losses = match environment.drops {
-                    // Drops can lose the same messages, without an action for each subset.
+                    // With unlimited drops, a crash need not lose anything. `Drop` actions reach
+                    // the same states, and avoid one crash action per subset.
                     Environment::UNLIMITED => vec![Vec::new()],
                     _ => link::crash_losses(&outbox.in_flight, environment.network),
                 };
@@ -418,7 +422,7 @@ impl IdSystem<'_> {
         let mut in_flight: Vec<Message> = new.collect();
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
         let kind = match tables.settles {
-            // Keep duplicates, because each copy is delivered after stabilisation.
+            // Sort as a bag to keep duplicates, because each copy is delivered after stabilisation.
             Some(_) => NetworkKind::Bag,
             None => tables.environment.network,
         };

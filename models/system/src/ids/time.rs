@@ -69,7 +69,8 @@ impl IdSystem<'_> {
         self.tables.environment.timers == Timers::Accurate || stable
     }
 
-    /// Adds the timers that may fire. `actions` has the deliveries and flushes that are enabled.
+    /// Appends a timeout action for each timer that may fire. `actions` must already hold the
+    /// enabled deliveries and flushes, which determine whether the system is quiescent.
     pub(super) fn timeouts(&self, state: &[Id], scratch: &mut Scratch, actions: &mut Vec<Action>) {
         let mode = match self.has_accurate_timers(Counters::read(state).stable) {
             true => Timers::Accurate,
@@ -113,14 +114,15 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether the application may withhold some armed timer in this state.
+    /// Whether `Application::withholds` might disable some running timer in this state.
     pub(super) fn has_withheld_timers(&self, state: &[Id]) -> bool {
         let mut is_asked = false;
         self.armed(state, |set| is_asked |= set.timer.may_be_withheld);
         is_asked
     }
 
-    /// Visits the timers that are set and permitted at processes that take input.
+    /// Visits each running timer that `Application::permits` allows. That bound is ignored once the
+    /// system has settled. Skips the processes that cannot accept input.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -144,7 +146,7 @@ impl IdSystem<'_> {
         kinds[usize::from(set.index)]
     }
 
-    /// Removes the timers that a bound of the model withholds in this state.
+    /// Removes the timers that `Application::withholds` disables in this state.
     fn withhold(&self, state: &[Id], timers: &mut SetTimers, scratch: &Scratch) {
         let asked = timers.iter().filter(|set| set.timer.may_be_withheld);
         let asked: SmallVec<[_; 8]> = asked.map(|set| (set.owner, set.timer.id)).collect();
@@ -158,7 +160,8 @@ impl IdSystem<'_> {
         timers.retain(|set| !set.timer.may_be_withheld || withheld.next() == Some(&false));
     }
 
-    /// The process that may campaign while timers are accurate, given the timers that may fire.
+    /// Picks the one process that may start an election while timers are accurate. `timers` holds
+    /// the timers that could otherwise fire.
     fn next_to_campaign(&self, state: &[Id], timers: &[SetTimer]) -> Option<ProcessId> {
         match self.tables.environment.campaigns {
             Campaigns::InTurn => {
@@ -173,7 +176,8 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether `actions` contains neither a flush nor a delivery that changes the state.
+    /// Whether the system is idle: `actions` has no flush, and none of its deliveries changes the
+    /// state.
     fn is_quiescent(&self, state: &[Id], actions: &[Action], scratch: &mut Scratch) -> bool {
         if matches!(actions.last(), Some(Action::Flush(_))) {
             return false;
@@ -186,7 +190,7 @@ impl IdSystem<'_> {
         !is_busy
     }
 
-    /// Whether a process could campaign if [`crate::Application::permits`] did not forbid it.
+    /// Whether some election timer is blocked only by [`crate::Application::permits`].
     pub fn withholds_campaign(&self, state: &[Id]) -> bool {
         let is_accurate = self.has_accurate_timers(Counters::read(state).stable);
         let processes = parts(state).0.iter();
@@ -210,7 +214,9 @@ impl IdSystem<'_> {
         timers.any(|set| set.timer.id == timer && !self.is_justified(state, set))
     }
 
-    /// Whether a timer suspects no process that is up and reachable, and no heartbeat restarts it.
+    /// Whether this timer may fire when timeouts are accurate. A timer that suspects a peer may
+    /// fire only if that peer is down or unreachable. Any other timer may fire unless a reachable
+    /// peer's heartbeats restart it.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);
         let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);
@@ -226,7 +232,8 @@ impl IdSystem<'_> {
         !is_restarted
     }
 
-    /// Notes which process campaigned last, if the timer begins a campaign and the order matters.
+    /// Records `id` as the last process to campaign, if `timer` starts an election. This is tracked
+    /// only while processes take turns.
     #[inline]
     pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
         if self.has_accurate_timers(Counters::read(state).stable)
@@ -237,7 +244,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether a timer that is set begins a campaign.
+    /// Whether `timer` is running at process `id`, and starts an election when it fires.
     #[inline]
     pub(super) fn is_campaign(&self, state: &[Id], id: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[id.index()];

@@ -1,4 +1,5 @@
-//! Steps *tuples*, which are states on a set network whose outboxes hold only recorded messages.
+//! Applies actions to *tuples*, the partial states of the subsumption search. A tuple omits all
+//! messages except those that `Application::is_recorded` selects. The network must be a set.
 
 use super::derived::Derived;
 use super::spent::Touched;
@@ -14,7 +15,8 @@ impl<'a> IdSystem<'a> {
             && !Counters::read(state).is_cut(one_way, message.from, message.to)
     }
 
-    /// Takes an enabled action, and writes the next tuple. Returns all messages that it sends.
+    /// Applies an enabled action to `tuple`, and writes the result to `next`. Only the messages
+    /// that satisfy `is_recorded` are added to `next`, but all sent messages are returned.
     #[inline]
     pub(super) fn step_recording(
         &self,
@@ -51,7 +53,8 @@ impl<'a> IdSystem<'a> {
         sent
     }
 
-    /// The messages that an action sends, if it sends any and leaves its process as it is.
+    /// Returns the messages that `action` sends. Returns `None` if it sends nothing, or if it
+    /// changes the state of the acting process.
     #[inline]
     pub(super) fn sent_without_change(&self, tuple: &[Id], action: Action) -> Option<&'a [Id]> {
         let (id, input) = action.input()?;
@@ -61,7 +64,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// Builds a full state from a tuple and its unrecorded messages.
+    /// Rebuilds a full state by adding `messages` to the outboxes of `tuple`.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {
@@ -75,7 +78,8 @@ impl<'a> IdSystem<'a> {
         state
     }
 
-    /// Pairs each message in flight with a copy of `state` in which only that message is in flight.
+    /// Returns one copy of `state` per message in flight. Each copy has only that message in its
+    /// network.
     pub fn with_single_messages(&self, state: &[Id]) -> Vec<(Message, State)> {
         let mut empty = State::from_slice(state);
         parts_mut(&mut empty).1.fill(self.tables.intern_outbox(&[]));

@@ -53,8 +53,8 @@ pub trait Application<P: Protocol> {
         vec![Fact::new("", Value::of(knows))]
     }
 
-    /// The value to display for a message, record, request, output, process state, disk or view.
-    /// `None` displays the original. [`Self::facts`] does not use this function.
+    /// Overrides how a message, record, request, output, process state, disk or view is displayed.
+    /// Return `None` to display the value itself. [`Self::facts`] does not use this function.
     fn shown(_value: &dyn Any) -> Option<Box<dyn Debug>> {
         None
     }
@@ -70,21 +70,23 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether the clients have started all the operations that the parameters allow. The
-    /// Explorer reports this condition during free play.
+    /// Whether the clients have started all the operations that the parameters allow. If so, the
+    /// Explorer tells the user that no new operation is left.
     fn is_exhausted(&self, _view: &Self::View) -> bool {
         false
     }
 
     /// Whether a process's step from `before` to `after` exercises `feature`. This is called for
-    /// each [declared](quorate_checker::entry::Family::FEATURES) feature that names no predicate.
+    /// each [declared](quorate_checker::entry::Family::FEATURES) feature, unless the declaration
+    /// names a predicate for `recognises`.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
         false
     }
 
-    /// Whether a step satisfies a predicate that a
-    /// [declared](quorate_checker::entry::Family::FEATURES) feature names after `=>`. The
-    /// environment defines `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
+    /// Whether a step satisfies the named predicate. A [feature
+    /// declaration](quorate_checker::entry::Family::FEATURES) gives that name after `=>`. The
+    /// predicates `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing` are built
+    /// in.
     fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
     where
         P: 'static,
@@ -114,7 +116,8 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// A rule's condition on the sender. Once it is true for a sent message, it must stay true.
+    /// Whether the sender meets the condition of `rule` for treating this message as spent
+    /// (obsolete). Once true for a sent message, the result must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -124,7 +127,8 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// A rule's condition on the receiver. Once it is true for a sent message, it must stay true.
+    /// Whether the receiver meets the condition of `rule` for treating this message as spent
+    /// (obsolete). Once true for a sent message, the result must stay true.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -134,11 +138,14 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether any rule has a condition on the view.
+    /// Whether any rule for spent messages uses `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// A rule's condition on the view. Once it is true, it must stay true. It is useful if
-    /// processes forget requests, because the view determines whether a request can be repeated.
+    /// Whether the view meets the condition of `rule` for treating this message as spent
+    /// (obsolete). Once true, the result must stay true.
+    ///
+    /// This is useful if processes forget old requests. Only the view then shows whether a request
+    /// can be submitted again.
     fn is_past_for_view(
         &self,
         _rule: usize,
@@ -148,8 +155,9 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Additional messages for the check of spent messages. A model that renumbers ballots or terms
-    /// should return the sent messages with their other possible numbers.
+    /// Returns extra messages for `System::check_forgetting` to check. A model that renumbers
+    /// ballots or terms should return copies of the `sent` messages with every other possible
+    /// ballot or term.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -164,9 +172,12 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// A hash of the fact that a message reveals about its run. Two states are merged only if
-    /// their messages have the same set of keys. Any choice is sound. Too few keys cause spurious
-    /// violations, and too many cost states.
+    /// Controls which states a merging search combines. Two states are merged only if their
+    /// messages have the same set of keys. A good key hashes whatever the message reveals about the
+    /// run so far.
+    ///
+    /// Any choice is sound. Too few distinct keys cause spurious violations, and too many leave
+    /// more states to search.
     fn merge_key(&self, _envelope: &Envelope<P::Message>) -> Option<u64> {
         None
     }

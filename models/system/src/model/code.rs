@@ -59,7 +59,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // Once new work has begun, only a client that retries needs the view.
+                // Stop recording outputs in the view once the `NewWork` client has started. The
+                // exception is an application that retries requests, because its retries depend on
+                // the view.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {
@@ -211,7 +213,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
     }
 }
 
-/// These methods are generic only over the protocol, so all its applications share their code.
+/// These methods are generic only over the protocol, so they are not compiled again for each
+/// application.
 impl<P: Protocol + 'static> Stores<P> {
     fn step(
         &self,
@@ -252,7 +255,8 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// The events of a recorded step. The tables keep only results, so processes are stepped again.
+    /// Expands the `notes` of a step into typed events. This runs the protocol again, because the
+    /// tables cache only the result of a step.
     pub(crate) fn events(&self, system: (&P, &Tables), notes: Vec<Note>) -> Vec<Event<P>> {
         let mut events = Vec::new();
         for note in notes {
@@ -316,7 +320,8 @@ impl<P: Protocol + 'static> Stores<P> {
                     Effect::ReportDurable(position) => {
                         consequences.push(format!("request a durability report for {position}"));
                     }
-                    // Timers are a function of the state.
+                    // Ignore timer effects. Timers are derived from the state, which is compared
+                    // below.
                     Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
                 }
             }

@@ -32,7 +32,7 @@ pub struct Recording<P: Protocol + 'static> {
     pub start: Vec<Event<P>>,
     /// The steps.
     pub steps: Vec<RecordedStep<P>>,
-    /// Descriptions of the effects that still await a flush at the end, each with its process.
+    /// The effects that still wait for a flush when the run ends, as `(process, description)`.
     pub held_back: Vec<(ProcessId, String)>,
     /// The number of steps before the cycle, if the run is infinite.
     pub cycle: Option<usize>,
@@ -47,7 +47,8 @@ pub struct RecordedStep<P: Protocol + 'static> {
     pub events: Vec<Event<P>>,
     /// The messages in flight afterwards.
     pub in_flight: Vec<Envelope<P::Message>>,
-    /// The messages that a bound of the model dropped as soon as they were sent.
+    /// The messages that were dropped as soon as they were sent, because the model always loses
+    /// them.
     pub lost: Vec<Envelope<P::Message>>,
 }
 
@@ -88,7 +89,7 @@ fn texts<P: Protocol + 'static>(events: &[Event<P>], notation: Notation) -> Vec<
     events.iter().map(|event| event.text(notation)).collect()
 }
 
-/// A [`Recording`] in words.
+/// A [`Recording`] with the protocol's values formatted as text.
 struct Script {
     /// The processes that are down in the first state.
     down: Vec<ProcessId>,
@@ -98,7 +99,7 @@ struct Script {
     cycle: Option<usize>,
 }
 
-/// A [`RecordedStep`] in words.
+/// A [`RecordedStep`] with the protocol's values formatted as text.
 struct StepText {
     action: ActionText,
     events: Vec<EventText>,
@@ -115,7 +116,8 @@ trait Wording {
 }
 
 impl Script {
-    /// Describes `run`. `begins_late` means that the processes started before the run began.
+    /// Formats `run` as text. If `begins_late` is set, the run begins mid-execution, so the
+    /// messages already in flight replace the start-up events.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -246,7 +248,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.draw(&self.ids_of_run(run, |state| state), false, width, colours)
     }
 
-    /// `is_part` says that the run begins in a state other than an initial one.
+    /// Draws `run` as SVG. Set `is_part` if the run does not begin in an initial state.
     pub(crate) fn draw(&self, run: &IdRun, is_part: bool, width: u16, colours: Colours) -> String {
         let (narrator, begins_late) = (self.narrator(), is_part || self.beginning.is_some());
         let script = Script::of((self.on_ids(), self), run, begins_late, &narrator.names);
@@ -294,7 +296,8 @@ impl<'a> Story<'a> {
         self.beats.len() - 1
     }
 
-    /// The index of the beat in which `id` acts. Starts a new beat if the current one is taken.
+    /// Returns the index of the beat (diagram row) in which process `id` acts. Starts a new beat if
+    /// another process or a global event occupies the current one.
     fn beat_of(&mut self, id: ProcessId) -> usize {
         let beat = self.beats.last_mut().expect("a step has begun");
         if beat.turning_point.is_some() || beat.lane.is_some_and(|lane| lane != id.index()) {
@@ -305,7 +308,7 @@ impl<'a> Story<'a> {
         now
     }
 
-    /// Begins a beat of the same step.
+    /// Starts a new diagram row within the current step.
     fn next_beat(&mut self) {
         let step = self.beats.last().map_or(0, |beat| beat.step);
         self.beats.push(Beat {
@@ -395,7 +398,8 @@ impl<'a> Story<'a> {
                     self.line(envelope.from, LineKind::Lost, text);
                 }
                 EventText::PushedOut(envelope) => {
-                    // If links are unbounded, the message was lost at stabilisation.
+                    // `PushedOut` means a full link if links are bounded, and otherwise a loss at
+                    // stabilisation.
                     let why = if self.environment.link_max > 0 {
                         " (link full)"
                     } else {
@@ -404,7 +408,7 @@ impl<'a> Story<'a> {
                     self.lose(envelope.from, &envelope, why);
                 }
                 EventText::Told(id, output) => self.line(id, LineKind::Told, output),
-                // These events are already drawn as a line across all lanes.
+                // `step` has already drawn these events as a line across the whole diagram.
                 EventText::Partitioned(_) | EventText::Healed | EventText::Stabilised => {}
             }
         }
@@ -444,14 +448,15 @@ impl<'a> Story<'a> {
         format!("{} ⇢ {}", envelope.message, self.name(envelope.to))
     }
 
-    /// Records the loss of a message, with a label beside the lane of `at`.
+    /// Records the loss of a message, with a label beside the lifeline of process `at`.
     fn lose(&mut self, at: ProcessId, envelope: &Envelope<Text>, cause: &str) {
         let text = self.on_the_way(envelope) + cause;
         self.line(at, LineKind::Lost, text);
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Records the delivery or loss of a message, on the copy that the network would choose.
+    /// Ends a message's arrow with a delivery or a loss. If the message was sent several times,
+    /// picks the copy that the network would pick.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;
@@ -474,7 +479,8 @@ impl<'a> Story<'a> {
             self.sendings.push(again);
         }
         if is_set && matches!(end, End::Lost(_)) {
-            // A set holds a single copy, so the loss covers every send of the message.
+            // Remove the other unfinished sends of this message. A set network holds a single copy,
+            // so they are all lost together.
             self.sendings.retain(|sending| !open(sending));
         }
     }

@@ -1,8 +1,10 @@
 //! The fairness assumptions that liveness properties can use.
 //!
-//! Classes are fine-grained, because unrelated actions could satisfy a coarser class. Crashes,
-//! drops, partitions and stabilisation have no class, because they need not happen. The assumptions
-//! are weak. For a strong one, write
+//! Fairness applies to each *class* of actions separately. Classes are small, such as one per
+//! timer, because in a larger class one action could starve while others are taken. Crashes, drops,
+//! partitions and stabilisation have no class, because they need not happen.
+//!
+//! The assumptions use weak fairness. For strong fairness, write
 //! `Fairness { strength: Strength::Strong, ..System::deliveries() }`.
 
 use std::hash::Hash;
@@ -115,7 +117,8 @@ pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     }
 }
 
-/// Identifies a fairness class by content, so the number does not depend on the search order.
+/// Derives the id of a fairness class from a content hash, so the id is independent of the search
+/// order.
 fn number<T: Hash>(of: &T) -> u64 {
     content_hash(of) as u64
 }

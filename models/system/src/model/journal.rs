@@ -11,7 +11,7 @@ use crate::ids::{self, Id};
 use crate::processes::text::{Narrator, Notation, PendingText, ProcessText, StateText};
 use crate::processes::{Action, Event, Process};
 
-/// Describes a held-back effect.
+/// Describes an effect that is waiting for a write to become durable.
 pub(crate) fn release<P: Protocol + 'static>(
     release: &Release<P>,
     name: &dyn Fn(ProcessId) -> String,
@@ -25,7 +25,7 @@ pub(crate) fn release<P: Protocol + 'static>(
 }
 
 impl<P: Protocol + 'static> Process<P> {
-    /// The records that are not durable yet, in words.
+    /// Describes the records that are not durable yet.
     pub(crate) fn pending_text(&self, narrator: &Narrator<'_>) -> Vec<PendingText> {
         let (names, notation) = (&narrator.names, narrator.notation);
         let mut texts = Vec::new();
@@ -53,7 +53,7 @@ impl<P: Protocol + 'static> Process<P> {
     }
 }
 
-/// The events of a step in sentences.
+/// Describes each event in one sentence.
 pub(crate) fn sentences<P: Protocol + 'static>(
     narrator: &Narrator<'_>,
     events: &[Event<P>],
@@ -62,7 +62,7 @@ pub(crate) fn sentences<P: Protocol + 'static>(
     events.iter().map(sentence).collect()
 }
 
-/// The sentence of an action, and the sentences of its events.
+/// The description of an action, and the descriptions of the events that it causes.
 type StepText = (String, Vec<String>);
 
 /// Builds a readable report of a run.

@@ -52,7 +52,7 @@ use store::{Store, Stores};
 /// struct Seven;
 ///
 /// impl Application<Paxos<u8>> for Seven {
-///     /// Whether it has asked, and what it was told.
+///     /// Whether the request was submitted, and the chosen value, if any.
 ///     type View = (bool, Option<u8>);
 ///
 ///     fn initial(&self) -> Self::View {
@@ -70,7 +70,7 @@ use store::{Store, Stores};
 ///         let Output::Chosen(value) = output else { return None };
 ///         Some((view.0, Some(*value)))
 ///     }
-///     /// A crash makes a proposer begin a higher ballot: here it may not go on for ever.
+///     /// Disables the campaign timer, so that ballots cannot grow forever.
 ///     fn permits(&self, _: ProcessId, _: &State<u8>, timer: &Timer) -> bool {
 ///         *timer != Timer::Campaign
 ///     }
@@ -122,14 +122,15 @@ type MoreRequests<P, V> =
 /// The function by which a quotient finds canonical forms.
 pub(crate) type CanonicalForm<P, A> = fn(&System<P, A>, &SystemState<P, A>) -> SystemState<P, A>;
 
-/// The functions that need a `Permute` bound, stored as pointers so that `System` needs none.
+/// The functions for symmetry reduction. They are stored as pointers, so that `System` itself needs
+/// no `Permute` bound.
 pub(crate) struct Permuting<P: Protocol + 'static, A: Application<P> + 'static> {
     pub part: fn(&System<P, A>, Part, &Permutation) -> Id,
     pub canonical: CanonicalForm<P, A>,
     pub differences: fn(&System<P, A>) -> Vec<String>,
 }
 
-/// A numbering, and the canonical form that it defines.
+/// The rules for renaming ballots or terms, and the canonicalisation function that applies them.
 type QuotientBy<P, A> = (&'static dyn Numbering<P, A>, CanonicalForm<P, A>);
 
 /// The next state and the events of a step.
@@ -187,15 +188,16 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that no trigger of a *leads to* property is true before stabilisation. If there is
-    /// no other kind of liveness property, the search then stores no steps of unstable states. The
-    /// search reports a panic if an unstable state contradicts the declaration.
+    /// Declares that every *leads to* trigger is false before stabilisation. If all liveness
+    /// properties are of that kind, the search then stores only the transitions after
+    /// stabilisation. The search reports a panic if it finds a trigger that is true earlier.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Before stabilisation, a campaign timer may fire only if `allows` accepts its process's
-    /// state. That reserves ballots or terms for the campaigns after stabilisation.
+    /// Bounds the elections before stabilisation. An election timer may then fire only if `allows`
+    /// accepts the state of the timer's owner. This reserves ballots or terms for the elections
+    /// after stabilisation.
     pub fn bound_unstable_campaigns(
         &mut self,
         allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,
@@ -230,8 +232,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.beginning = Some(self.ids_of(&state));
     }
 
-    /// The state nearest to `start` whose running processes satisfy `is_true`. The search submits
-    /// no requests and starts no partitions. It returns `None` after at most 1,000 states.
+    /// Searches breadth-first from `start` for a state whose running processes satisfy `is_true`.
+    /// The search submits no requests and starts no partitions. It gives up after 1,000 states.
     pub fn when(
         &self,
         start: &SystemState<P, A>,
@@ -290,7 +292,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().has_accurate_timers(state.stable)
     }
 
-    /// Whether a process could campaign if [`Application::permits`] did not forbid it.
+    /// Whether some election timer is blocked only by [`Application::permits`].
     pub fn withholds_campaign(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().withholds_campaign(&self.ids_of(state))
     }

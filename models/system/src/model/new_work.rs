@@ -26,8 +26,9 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// A client without requests. `property` names the liveness property that every request gets a
-    /// response. The client retries its current request after an output that `asks_again` accepts.
+    /// Creates a client with no requests yet. `property` names the liveness property that every
+    /// request gets a response. If `asks_again` is true of an output, the client retries its
+    /// current request.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -36,8 +37,9 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Adds a request. `choices` maps the running processes to the possible submissions, or to none
-    /// if the client should wait. With symmetry, it must treat interchangeable processes alike.
+    /// Appends a request. `choices` receives the running processes, and returns the possible
+    /// `(receiver, request)` pairs. An empty list makes the client wait. With symmetry, `choices`
+    /// must treat interchangeable processes alike.
     ///
     /// # Panics
     ///
@@ -84,7 +86,8 @@ impl<P: Protocol> NewWork<P> {
 
 /// The client's progress: the number of requests submitted plus the number of responses received.
 ///
-/// It is stored beside the application's view, because a system's state cannot gain a field.
+/// It is stored in the view's metadata, because a new field in `SystemState` would break the public
+/// API.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

@@ -10,7 +10,8 @@ use crate::ids::interned::{Interned, Memo};
 use crate::ids::renumbering::{Number, Renaming};
 use crate::processes::Process;
 
-/// The ballots or terms of a protocol, and their canonical values. A system has one numbering.
+/// Finds the ballots or terms (*numbers*) in a protocol's data, and renames them to canonical
+/// values. A system has one numbering.
 ///
 /// The renaming of a state depends only on the set of its numbers and on [`Faults`], so the search
 /// computes it once for each set. If the renaming needs another fact about a process, encode that
@@ -31,8 +32,9 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The renaming that makes a state canonical, given the state's sorted `numbers`.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
-    /// A renaming to another state of the class, for
-    /// [`same_steps`](crate::renumbering::same_steps).
+    /// A renaming that yields an equivalent, non-canonical state.
+    /// [`same_steps`](crate::renumbering::same_steps) checks that both states have the same
+    /// transitions.
     fn raised(&self, numbers: &[Number]) -> Renaming;
 }
 
@@ -47,7 +49,7 @@ pub struct Faults {
 /// The distinct ballots or terms in a process or a message, sorted.
 pub type Numbers = Interned<Vec<Number>>;
 
-/// The results of [`System::renumbered`] and its helpers.
+/// The caches of [`System::renumbered`] and its helpers.
 #[derive(Default)]
 pub(crate) struct Renumbered {
     pub numbers_in_processes: Memo<Id, Numbers>,

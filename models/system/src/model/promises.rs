@@ -1,7 +1,8 @@
-//! Properties of single calls of a protocol: what each message and each output promises.
+//! A *promise* is an assertion about a single call of `Protocol::step`. It typically states what
+//! must be true when a process sends a certain message or emits a certain output.
 //!
-//! A promise is evaluated once for each distinct step of a process, when the tables learn that
-//! step. It therefore costs a search almost nothing.
+//! A promise is evaluated once for each distinct step of a process, when that step is first cached.
+//! It therefore adds almost no cost to a search.
 
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
@@ -26,9 +27,9 @@ type Cause<P> = (InternedProcess<P>, Happening<P>);
 /// Checks a whole step of a process, which may call the protocol any number of times.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
-/// Adds the property that `holds` is true of every call of the protocol, including a call that
-/// changes no state. The property does not cover the starts that produce the initial state, or the
-/// delivery of a message that the model has removed as spent.
+/// Adds the property that `holds` accepts every call of `Protocol::step`, even one that changes no
+/// state. Two kinds of call are not covered: the initial start-up of each process, and deliveries
+/// of messages that the model has removed as spent (obsolete).
 ///
 /// # Panics
 ///
@@ -49,11 +50,12 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// The audit, with the index of its bit in `broken`.
+    /// An optional check of whole steps, with the index of its bit in the masks of `broken`.
     audit: Option<(usize, Audit<P>)>,
     /// Maps a step to the bit mask of the promises that it breaks.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// Whether the model bypasses the tables, so a promise must re-run each step to check it.
+    /// Whether steps are taken outside the cached tables, as in an `ActorSystem`. Checking a
+    /// promise must then re-run the step through the tables.
     pub misses_steps: bool,
 }
 
@@ -91,7 +93,8 @@ impl<P: Protocol + 'static> Promises<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Builds the property that `holds` accepts every step. A system has at most one audit.
+    /// Builds the property that `holds` accepts every step of a process. Call this at most once per
+    /// system.
     pub(crate) fn audit_steps(&mut self, name: &'static str, holds: Audit<P>) -> Property<Self> {
         self.promises.audit = Some((self.promises.all.len(), holds));
         self.add_promise(name, Box::new(|_| true))

@@ -13,7 +13,8 @@ use super::{Application, System, SystemState};
 use crate::ids::scope::Reads;
 use crate::processes::{Action, Event, Process};
 
-/// Every abstract action is enabled, and every process agrees with the resulting abstract state.
+/// The name of the refinement property. It requires that each abstract action is enabled when
+/// performed, and that every process agrees with the resulting abstract state.
 pub const REFINES: &str = "refinement";
 
 /// The correspondence between a protocol and its abstract protocol.
@@ -123,7 +124,8 @@ pub fn refine<P: Protocol + 'static, A: Application<P> + 'static>(
     (checked.properties).push(Property::holds(REFINES, condition));
 }
 
-/// The operations of a system on its abstraction.
+/// Wraps an `Abstraction` with the methods that `System` uses to advance and check the abstract
+/// state.
 pub(crate) struct Refinement<P: Protocol>(Box<dyn Abstraction<P>>);
 
 impl<P: Protocol> Refinement<P> {
@@ -187,7 +189,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.refinement.as_ref().zip(state.view.memo().2.as_ref())
     }
 
-    /// The abstract actions of a step, and the reason if the step violates the refinement.
+    /// Describes the abstract actions of a step. If the step violates the refinement, also explains
+    /// why.
     pub(crate) fn abstract_sentences(
         &self,
         state: &SystemState<P, A>,

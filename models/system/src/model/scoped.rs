@@ -4,7 +4,8 @@
 //! distinct argument. Millions of states share a few thousand processes and views. The predicate
 //! must depend on its arguments alone.
 //!
-//! Scoped properties allow subsumption, as they cannot detect the absence of an unrecorded message.
+//! Scoped properties are compatible with subsumption, which skips states that have fewer messages.
+//! They can detect that a message is absent only if `Application::is_recorded` selects it.
 //!
 //! The conditions are ordinary [`Condition`]s, so every other checker accepts them too. A function
 //! that wraps a scoped predicate has no scope. It runs on every state, and the check prints a note.
@@ -21,7 +22,7 @@ use crate::ids::interned::Interned;
 use crate::ids::scope::{Reads, Reply, Scope, address, ask, scoped};
 use crate::processes::{Action, Envelope, Process};
 
-/// Whether a predicate must hold for all arguments in all states, or for one in some state.
+/// Whether a predicate must hold everywhere (an invariant) or at least once (reachability).
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 #[non_exhaustive]
 pub enum Quantifier {
@@ -38,8 +39,9 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a scoped condition. The last argument of `has_witness` is the predicate value that makes
-/// a witness: `false` for `All`, and `true` for `Any`.
+/// Builds a condition that reads only `reads`. `has_witness(system, state, wanted)` must return
+/// whether the predicate equals `wanted` anywhere in the state. `wanted` is `false` for `All` (a
+/// counterexample), and `true` for `Any` (an example).
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -123,9 +125,9 @@ pub fn messages<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on each message in flight to a live process: on the message, the receiver's state,
-/// and the effects that delivering it would have. These include effects that change no state of the
-/// model, such as the restart of a timer.
+/// A condition on each possible delivery to a running process. `holds` receives the message, the
+/// receiver's state, and the effects that the delivery would have. These include effects that leave
+/// the model's state unchanged, such as restarting a timer.
 pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Envelope<P::Message>, &P::State, &[Effect<P>]),
@@ -149,8 +151,8 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on the view and on all [recorded](Application::is_recorded) messages in flight. It
-/// may depend on their absence, and still allows subsumption.
+/// A condition on the view and on all [recorded](Application::is_recorded) messages in flight.
+/// Subsumption stays sound even if `holds` tests for the absence of such a message.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
@@ -166,7 +168,8 @@ pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on each step that changes a process: on that process before and after the step.
+/// A condition on each step that changes a process. `holds` receives that process before and after
+/// the step.
 pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &Process<P>),
@@ -280,7 +283,8 @@ pub(crate) fn map_functions<M: Model, N: Model>(
     }
 }
 
-/// Like [`Quotient::claim`], but preserves the scopes of the property.
+/// Lifts a property to the quotient model, like [`Quotient::claim`]. The predicates keep their
+/// scopes, so the search can still cache their results.
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {

@@ -41,7 +41,7 @@ impl<P: Protocol> Application<P> for Script<P> {
     }
 
     fn requests(&self, view: &Observed<P>, requests: &mut Vec<(ProcessId, P::Request)>) {
-        // The script may list a request several times.
+        // Compare counts, because the script may list the same request several times.
         for request in self.requests.iter().collect::<BTreeSet<_>>() {
             let count = |list: &[_]| list.iter().filter(|other| *other == request).count();
             if count(&view.submitted) < count(&self.requests) {

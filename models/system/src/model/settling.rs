@@ -68,8 +68,8 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Makes the automatic search merge states, which helps if [keys](Application::merge_key)
-    /// exist.
+    /// Makes the automatic search merge states. This helps if the application defines [merge
+    /// keys](Application::merge_key).
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -164,7 +164,8 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     environment: &Environment,
     is_retried: Option<fn(&P::Request) -> bool>,
 ) -> Vec<Fairness<System<P, A>>> {
-    // Fairness is strong because traffic disables timers, and crashes disable stabilisation.
+    // Timers and stabilisation need strong fairness, because they are not continuously enabled.
+    // Messages in flight disable timers, and crashes can disable stabilisation.
     let strong = |fairness| Fairness {
         strength: Strength::Strong,
         ..fairness
@@ -192,8 +193,11 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Restricts a safety property to the states within the environment's bounds, or removes the bound
-/// of a liveness property. Process invariants still cover running processes after stabilisation.
+/// Adapts a property to a system that settles.
+///
+/// A safety property is checked only before stabilisation, and within the environment's limits on
+/// crashes. Invariants on single processes or pairs also cover the running processes after
+/// stabilisation. A liveness property just loses its `bound`.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -210,7 +214,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Querying the scope runs an unscoped predicate, so the query needs a valid state.
+        // Query the scope with a real initial state, because an unscoped predicate ignores the
+        // query and evaluates that state.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

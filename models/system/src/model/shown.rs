@@ -19,7 +19,7 @@ use crate::ids::state::{Counters, cut_bits};
 use crate::processes::text::{ActionText, LinkText, Narrator, Notation, PendingText, Text};
 use crate::processes::{Action, Envelope};
 
-/// A model whose states are those of a [`System`], or stand for them.
+/// A [`System`], or a model that wraps one, such as a quotient.
 pub trait OfSystem:
     Model<State: Debug, Action = Action<<Self as OfSystem>::Protocol>> + Sized
 {

@@ -19,7 +19,7 @@ use crate::processes::{Network, Process, text};
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
 /// The metadata of an interned view: its id, the abstract state (if refinement is checked), and the
-/// progress of [new work](super::NewWork).
+/// progress of the [`NewWork`](super::NewWork) client.
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
@@ -52,7 +52,8 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub campaigned: Option<ProcessId>,
 }
 
-/// Each step clones a state. `SmallVec::clone` would push the handles one by one.
+/// Implemented manually for speed, because every step clones a state. `from_slice` copies the
+/// handles at once, whereas `SmallVec::clone` pushes them one by one.
 impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P, A> {
     fn clone(&self) -> Self {
         let outboxes = SmallVec::from_slice(&self.network.outboxes);
@@ -85,7 +86,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> SystemState<P, A> {
             .map(|process| (process.id, &**process))
     }
 
-    /// The processes that differ between `self` and `other`, as pairs in that order.
+    /// Lists the processes that differ between two states, as `(in self, in other)` pairs.
     pub fn changed<'a>(
         &'a self,
         other: &'a Self,

@@ -1,7 +1,7 @@
 //! Stores the typed value behind each id, and converts states between typed values and ids.
 //!
-//! The values are [`Interned`], so they stay allocated. An id belongs to one system. A value that
-//! another system has made is interned again.
+//! The values are [`Interned`], so they are never freed. An id is valid in only one system, so a
+//! value from another system is interned again.
 
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -28,7 +28,8 @@ use crate::processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Network, Outbox, Process,
 };
 
-/// Distinct values, by id. Equal values have different ids if their owners or their hashes differ.
+/// Interns values, and looks them up by id. Each value is stored with an owning process and a hash.
+/// Equal values get different ids if either of these differs.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
@@ -101,9 +102,9 @@ pub(crate) struct Stores<P: Protocol + 'static> {
     pub processes: Store<Process<P>, Identity>,
     pub network: NetworkStores<P::Message>,
     pub timers: Store<P::Timer>,
-    /// Owned by the process that receives the request.
+    /// The owner of each entry is the process that receives the request.
     pub requests: Store<P::Request>,
-    /// Owned by the process that releases the outputs.
+    /// The owner of each entry is the process that releases the outputs.
     pub outputs: Store<Reported<P>>,
 }
 
@@ -111,7 +112,7 @@ pub(crate) struct Stores<P: Protocol + 'static> {
 #[derive_where(Eq, Hash, PartialEq)]
 pub(crate) struct Reported<P: Protocol> {
     pub outputs: Vec<P::Output>,
-    /// The events that the system's abstraction observes, if it has one.
+    /// The events that the refinement check needs. Empty if refinement is not checked.
     pub observed: Vec<Event<P>>,
 }
 
@@ -121,11 +122,11 @@ pub(crate) struct NetworkStores<M: 'static> {
     pub envelopes: Store<Envelope<M>>,
     /// The lists of messages that crashes lose.
     losses: Store<Vec<Interned<Envelope<M>>>>,
-    /// The outboxes that typed states have needed so far.
+    /// The typed outboxes, which are built on demand.
     outboxes: boxcar::Vec<InternedOutbox<M>>,
 }
 
-/// A number that no other system has.
+/// A unique id of a `System`, used to detect values that another system interned.
 struct SystemId(u64);
 
 impl Default for SystemId {
@@ -313,7 +314,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Equal views with different abstract states or stages are told apart by their hashes.
+    /// Interns `view` together with its abstract state and the progress of the `NewWork` client.
+    /// Both are mixed into the hash, so equal views get different ids if either differs.
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),
@@ -439,6 +441,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// Whether a timer is permitted in a state, and whether it may be withheld.
+/// Returns `(is_permitted, may_be_withheld)` for a timer in a process state: see
+/// `Application::permits` and `Application::may_withhold`.
 type TimerBounds<'a, P> =
     dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> (bool, bool) + 'a;

@@ -16,7 +16,8 @@ pub enum Event<P: Protocol> {
     Lost(ProcessId, RecordOf<P>),
     /// A message was sent. The flag is `false` if it was dropped because of `copies_max`.
     Sent(Envelope<P::Message>, bool),
-    /// A message was lost, either as the oldest on a full link or because the system settled.
+    /// A message was lost, either as the oldest on a full link or because stabilisation emptied the
+    /// network.
     PushedOut(Envelope<P::Message>),
     /// A process released an output to the application.
     Told(ProcessId, P::Output),

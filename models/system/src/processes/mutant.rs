@@ -176,7 +176,8 @@ pub enum Bug<R: Copy, P: Protocol> {
 }
 
 impl<R: Copy, P: Protocol> Bug<R, P> {
-    /// Builds the mutant. `protocol` receives the faulty rules, or `None` for the published ones.
+    /// Builds the mutant. The constructor `protocol` receives the faulty rules, or `None` if it
+    /// should use the correct rules.
     pub fn put_into(&self, protocol: impl FnOnce(Option<R>) -> P) -> Mutated<P> {
         let rules = match self {
             Bug::Rule(_, wrong) => Some(*wrong),
@@ -204,7 +205,7 @@ impl<R: Copy, P: Protocol> Debug for Bug<R, P> {
     }
 }
 
-/// Makes a forced write lazy if `is_lazy` accepts its record.
+/// Turns each forced write (`Persist`) into a lazy one (`Append`) if `is_lazy` accepts its record.
 pub fn unforced<P: Protocol>(
     effects: Vec<Effect<P>>,
     is_lazy: fn(&RecordOf<P>) -> bool,

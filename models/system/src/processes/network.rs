@@ -47,7 +47,8 @@ pub struct Network<M: 'static> {
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
 }
 
-// These impls call `outboxes()`, so that they count as reads of a hidden network.
+// These impls are not derived, because they must go through `outboxes()`. That method detects any
+// read of the `Network::hidden` placeholder.
 impl<M: PartialEq> PartialEq for Network<M> {
     fn eq(&self, other: &Self) -> bool {
         self.outboxes() == other.outboxes()
@@ -171,8 +172,8 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// The lists of messages that a crash of the sender may lose. A bag loses any subset, a FIFO
-    /// link loses a suffix, and a set loses nothing.
+    /// Lists every combination of messages that a crash of the sender may lose. A bag network loses
+    /// any subset, a FIFO link loses a suffix, and a set network loses nothing.
     pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
         link::crash_losses(&self.in_flight, kind)
     }

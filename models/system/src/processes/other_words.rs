@@ -2,7 +2,8 @@
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 
-/// Copies `hold_back`, and renames its contents with `record`, `message` and `output`.
+/// Copies a queue of pending records and the effects that wait for them. The callbacks `record`,
+/// `message` and `output` rename each item, and share `words` as their context.
 pub fn hold_back_in_other_words<P: Protocol, W>(
     hold_back: &HoldBack<P>,
     words: &mut W,
@@ -28,7 +29,8 @@ pub fn hold_back_in_other_words<P: Protocol, W>(
     }))
 }
 
-/// Builds a hold-back queue from `pending`, which must list the oldest record first.
+/// Rebuilds the queue of pending records and the effects that wait for them. `pending` must list
+/// the oldest record first.
 pub fn hold_back_of<P: Protocol>(pending: impl IntoIterator<Item = Pending<P>>) -> HoldBack<P> {
     let mut hold_back = HoldBack::new();
     let mut released = Vec::new();

@@ -21,14 +21,15 @@ use crate::ids::interned::{Identity, Interned};
 pub struct Process<P: Protocol> {
     /// The id of the process.
     pub id: ProcessId,
-    /// The volatile state, pending records and held-back effects. `None` while the process is down.
+    /// The volatile state, the records that are not durable yet, and the effects that wait for
+    /// them. `None` while the process is down.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
 }
 
-/// The field order must not change. Fingerprints depend on it, and they determine Explorer
-/// addresses and the choice among equally short counterexamples.
+/// Do not change the order in which the fields are hashed. Fingerprints depend on it, and
+/// fingerprints determine the Explorer's URLs and the choice among equally short counterexamples.
 impl<P: Protocol> Hash for Process<P> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.id.hash(hasher);
@@ -103,7 +104,7 @@ impl<'a, P: Protocol> ProtocolStep<'a, P> {
     }
 }
 
-/// Sees each call of the protocol.
+/// A callback that is invoked after each call of `Protocol::step`.
 pub(crate) type Observer<'a, P> = &'a dyn Fn(&ProtocolStep<'_, P>);
 
 impl<P: Protocol> Process<P> {
@@ -126,7 +127,8 @@ impl<P: Protocol> Process<P> {
         self.driver.is_some()
     }
 
-    /// The pending records with their held-back effects, oldest first. A crashed process has none.
+    /// The records that are not durable yet, oldest first, each with the effects that wait for it.
+    /// A crashed process has none.
     pub fn pending(&self) -> impl Iterator<Item = &Pending<P>> {
         let driver = self.driver.iter();
         driver.flat_map(|driver| driver.hold_back.pending())
@@ -289,9 +291,11 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Rejects an output if an equal one is held back. Rejects a send that would be dropped as a
-    /// surplus copy. On a set network, any held-back copy counts. Otherwise only copies released by
-    /// the same flush count, because a copy released earlier may already have been delivered.
+    /// Keeps duplicates out of `queue`, which holds the effects that wait for a flush.
+    ///
+    /// An output is rejected if an equal one is waiting. On a set network, so is a message. On
+    /// other networks, a message is rejected only if `copies_max` copies wait for the same flush.
+    /// Copies from an earlier flush do not count, because they may be delivered in between.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
         match effect {
@@ -327,8 +331,9 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The volatile state and the disk of a process. This omits pending records and held-back effects,
-/// because rules for spent messages must not depend on them.
+/// The volatile state and the disk of a process, as seen by the rules for spent (obsolete)
+/// messages. Those rules must not depend on pending records or the effects that wait for them, so
+/// both are omitted.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.

@@ -1,5 +1,5 @@
-//! Formats actions and events as sentences. Text replaces the protocol's values, so this code is
-//! compiled once for all protocols.
+//! Formats actions and events as sentences. The protocol's values are converted to text first, so
+//! the rest of the code is not generic and is compiled only once.
 
 use std::any::Any;
 use std::fmt::{self, Debug, Display};
@@ -15,7 +15,7 @@ use crate::environment::Environment;
 use crate::ids::interned::content_hash;
 use crate::ids::state::{Counters, cut_set};
 
-/// [`Application::shown`](crate::Application::shown).
+/// Formats values, using the overrides of [`Application::shown`](crate::Application::shown).
 #[derive(Clone, Copy)]
 pub(crate) struct Notation(pub fn(&dyn Any) -> Option<Box<dyn Debug>>);
 
@@ -69,7 +69,7 @@ impl<M: Data> Envelope<M> {
     }
 }
 
-/// An [`Action`] in words.
+/// An [`Action`] with the protocol's values formatted as text.
 pub(crate) enum ActionText {
     Deliver(Envelope<Text>),
     Drop(Envelope<Text>),
@@ -102,7 +102,7 @@ impl<P: Protocol + 'static> Action<P> {
     }
 }
 
-/// An [`Event`] in words.
+/// An [`Event`] with the protocol's values formatted as text.
 pub(crate) enum EventText {
     Wrote(ProcessId, Text, bool),
     Durable(ProcessId, Text),
@@ -133,7 +133,7 @@ impl<P: Protocol + 'static> Event<P> {
     }
 }
 
-/// A process in words.
+/// A process, formatted for display.
 pub(crate) struct ProcessText {
     pub id: ProcessId,
     /// `Ok` with the state of a running process, or `Err` with the disk of a crashed one.
@@ -141,18 +141,18 @@ pub(crate) struct ProcessText {
     pub pending: Vec<PendingText>,
 }
 
-/// A record that is not durable yet, in words.
+/// A record that is not durable yet, formatted for display.
 pub(crate) struct PendingText {
     pub forced: bool,
     pub record: String,
-    /// The held-back effects that wait for this record.
+    /// The effects that wait for this record to become durable.
     pub releases: Vec<String>,
 }
 
 /// The sender, the receiver and the messages of a link.
 pub(crate) type LinkText = (ProcessId, ProcessId, Vec<String>);
 
-/// A state in words.
+/// A system state, formatted for display.
 pub(crate) struct StateText {
     pub processes: Vec<ProcessText>,
     pub links: Vec<LinkText>,
@@ -234,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // If links are unbounded, the message was lost at stabilisation.
+                    // An unbounded link is never full, so this message was lost at stabilisation.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -2,7 +2,8 @@
 
 use quorate::protocol::{Effect, Input, Protocol};
 
-/// The timers that a driver with a clock would have running at a process.
+/// The running timers of a process, tracked from its `SetTimer` and `CancelTimer` effects as on a
+/// real node.
 pub(crate) struct TimersRunning<P: Protocol>(Vec<P::Timer>);
 
 impl<P: Protocol> TimersRunning<P> {

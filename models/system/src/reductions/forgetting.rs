@@ -1,4 +1,5 @@
-//! Removes spent messages from states.
+//! Removes spent messages from states. These are obsolete messages that can no longer have an
+//! effect.
 //!
 //! A message is *spent* if it meets all three conditions of an [`Application`] rule: on its sender,
 //! its receiver and the view ([`System::is_spent`]). The *reduced model* removes spent messages at
@@ -68,7 +69,7 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are spent for some visited sender, receiver and view.
+    /// The number of messages that count as spent (obsolete) in some combination of visited states.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
@@ -199,8 +200,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self
     }
 
-    /// Checks a step of the whole model: spent messages must stay spent, and delivering one must
-    /// have no effect.
+    /// Checks a step of the unreduced model, which keeps spent (obsolete) messages in flight. A
+    /// spent message must stay spent, and delivering it must have no effect.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,

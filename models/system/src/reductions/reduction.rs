@@ -26,7 +26,7 @@ pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps
 /// The kind under which reports list `SPENT` and `INTERCHANGEABLE`.
 pub const KIND: &str = "reduction";
 
-/// A model in which messages may be forgotten.
+/// A model that may remove spent (obsolete) messages from its states.
 pub trait Forgetful: Model + Sized {
     /// The protocol that its processes run.
     type Protocol: Protocol + 'static;
@@ -40,7 +40,7 @@ pub trait Forgetful: Model + Sized {
     /// The unreduced model, which keeps spent messages.
     fn whole(self) -> Self;
 
-    /// Builds the property that spent messages stay spent and have no effect in the whole model.
+    /// Builds a property for the unreduced model: spent messages stay spent, and have no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The names of its processes, by id.
@@ -111,7 +111,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
 pub struct Finding<M: Model> {
     /// Whether the property holds, or `None` if it is undecided.
     pub holds: Option<bool>,
-    /// Whether no message counts as spent anywhere.
+    /// Whether the check was vacuous, because no message was ever spent.
     pub is_vacuous: bool,
     /// The violation, in sentences; empty if there is none.
     pub violation: Vec<String>,
@@ -121,7 +121,8 @@ pub struct Finding<M: Model> {
     pub seconds: f64,
 }
 
-/// Checks spent messages after a search, if any are removed. `whole` builds the unreduced model.
+/// Checks, after a search, that removing spent (obsolete) messages was sound. Returns `None` if the
+/// model removes none. `whole` builds the unreduced model, in which a counterexample is sought.
 pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
@@ -151,8 +152,9 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// The finding after a search. `ask` returns the number of spent messages, and a violation in
-/// sentences. `show` searches the whole model for a run that shows the violation.
+/// Runs the check of spent messages, provided that the search was exhaustive. `ask` performs the
+/// check, and returns the number of spent messages and a description of any violation. `show` then
+/// searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
     ask: impl FnOnce() -> (usize, Option<Vec<String>>),
@@ -226,7 +228,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     let mut found = symmetry(&system.tables, exploration.exhausted(), || {
         system.check_symmetry()
     })?;
-    // A search counts each orbit once, unless the symmetry is unsound. Walks revisit orbits.
+    // Report the state count only if each orbit was counted once. That is not the case for random
+    // walks, or if the symmetry is unsound.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)
@@ -235,7 +238,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     Some(found)
 }
 
-/// [`check_symmetry`] of the system with these tables. The count of states may be meaningless.
+/// The type-erased part of [`check_symmetry`]. The caller must discard the `states` count unless
+/// the search visited each orbit exactly once.
 pub(crate) fn symmetry(
     tables: &Tables,
     is_exhausted: bool,

@@ -33,10 +33,11 @@ pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     Quotient::new(system, canonical)
 }
 
-/// Before stabilisation, lets a campaign timer fire only if `allows` accepts the sorted numbers of
-/// the state. Campaigns after stabilisation have no bound.
+/// Bounds the elections before stabilisation. An election timer may then fire only if `allows`
+/// accepts the sorted list of the state's ballots or terms. Elections after stabilisation have no
+/// bound.
 ///
-/// `allows` must agree on all states of a class, which [`same_steps`] checks.
+/// `allows` must give the same result for all equivalent states. [`same_steps`] checks this.
 ///
 /// # Panics
 ///
@@ -73,7 +74,7 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     property
 }
 
-/// A system with a numbering.
+/// Adapts a typed `Numbering` to the `NumberCode` callbacks, which work on ids.
 pub(crate) struct Numbered<'a, P: Protocol + 'static, A: Application<P> + 'static>(
     pub &'a System<P, A>,
     pub &'a dyn Numbering<P, A>,
@@ -136,7 +137,8 @@ fn recall_numbers(
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Renumbers a state. `choose` receives the state's sorted numbers and returns the renaming.
+    /// Renames the ballots or terms in `state`. `choose` receives them in sorted order, and returns
+    /// the renaming.
     pub fn renamed(
         &self,
         state: &SystemState<P, A>,
@@ -196,8 +198,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Renumbers a state. `at` returns the renumbering for a process and its outbox. `process` and
-    /// `message` apply a renumbering, and their results are cached.
+    /// Renames the ballots or terms in `state`. `at(id)` gives the renumbering for process `id` and
+    /// its outgoing messages. The callbacks `process` and `message` apply it, and their results are
+    /// cached.
     pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,

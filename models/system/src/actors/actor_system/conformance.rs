@@ -1,8 +1,9 @@
 //! Lets the id engine search an [`ActorSystem`].
 //!
 //! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state per step. Two
-//! properties check that both agree. The `ActorModel` repeats every distinct step of a process
-//! before the tables store it. In a sample of the states, it also repeats every enabled step.
+//! properties check that they agree. The first replays each distinct step of a process in the
+//! `ActorModel`, before the step is cached. The second compares all enabled steps in a sample of
+//! the states.
 
 use std::sync::Arc;
 
@@ -26,7 +27,8 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
     "the ActorModel has the same transitions",
 ];
 
-/// One state in this many is sampled, by its contents. `checks/titles.txt` has this number too.
+/// One state in this many is compared, chosen by its content hash. Keep the number in sync with
+/// `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
 /// Adds the properties that compare `checked` with `actors`, which wraps a copy of the same system.
@@ -79,7 +81,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Whether the `ActorModel` also yields `after` and `events`. `state` supplies other actors.
+    /// Replays one step of `process` in the `ActorModel`, and returns whether the result matches
+    /// `after` and `events`. The other actors are taken from `state`.
     fn takes(
         &self,
         mut state: State<P, A>,
@@ -100,7 +103,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             Happening::Flush => None,
         };
         self.put(&mut state, process);
-        // An ordered network keeps every message that the step sends.
+        // Use a FIFO network, because it keeps every sent message, including duplicates.
         state.network = network::holding(NetworkKind::Fifo, in_flight);
         let (mut sent, mut outputs): (Vec<&Envelope<_>>, _) = (Vec::new(), Vec::new());
         for event in events {

@@ -122,7 +122,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Member<P, A> {
         (process, commands.outputs)
     }
 
-    /// Leaves an unchanged state borrowed, which tells Stateright that nothing happened.
+    /// Handles one input. If nothing changes, `state` stays `Cow::Borrowed`, which tells Stateright
+    /// that the state is unchanged.
     fn handle(&self, state: &mut Cow<'_, MemberState<P>>, input: Input<P>, out: &mut Out<Self>) {
         let driver = state
             .process

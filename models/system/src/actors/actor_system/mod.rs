@@ -124,7 +124,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         Self { system, actors }
     }
 
-    /// Whether a timer may fire, given that only process 0 campaigns in some environments.
+    /// Whether `timer` may fire at process `id`. Some environments let only process 0 start
+    /// elections.
     fn may_fire(&self, state: &SystemState<P, A>, id: ProcessId, timer: &P::Timer) -> bool {
         id == ProcessId(0)
             || !self.system.environment().has_one_campaigner()
@@ -240,8 +241,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Action<P>>) {
         let (environment, history) = (self.system.environment(), &state.history.0);
-        // The `System` knows the application's requests, when timers are accurate, which messages a
-        // crash may lose, and how the network may be partitioned.
+        // Combine the actions of both models. Only the `System` knows about requests, accurate
+        // timers, partitions, and the messages that a crash may lose.
         let (mut assumed, mut offered) = (Vec::new(), Vec::new());
         self.system.actions(history, &mut assumed);
         self.actors.actions(state, &mut offered);
@@ -288,7 +289,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             )
         };
         actions.extend(assumed().filter(is_of_environment));
-        // Use the order of the `System`, so a run has the same Explorer address in both frameworks.
+        // Sort the actions as the `System` does, so a run has the same Explorer URL in both
+        // frameworks.
         actions.sort_by_cached_key(|action| assumed().position(|other| other == *action));
     }
 
@@ -299,7 +301,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             (None, Action::Deliver(_)) if self.system.environment().network == NetworkKind::Set => {
                 return None;
             }
-            // The `ActorModel` leaves a message in a bag if its receiver ignores it.
+            // The receiver ignored the message, so the `ActorModel` left it in the network. Drop it
+            // explicitly, because a delivery must consume the message.
             (None, Action::Deliver(ignored)) => self
                 .actors
                 .next_state(state, actor_action(Action::<P>::Drop(ignored))?)?,

@@ -14,7 +14,8 @@ pub fn addressed<M: Data>(msg: Sent<M>) -> Envelope<Sent<M>> {
 
 /// Every copy in flight, in the order of [`crate::Network::in_flight`].
 pub fn in_flight<M: Data>(network: &Network<Sent<M>>) -> Vec<Sent<M>> {
-    // `Network::iter_all` does not terminate on an ordered network, and miscounts copies.
+    // Avoid `Network::iter_all`, which does not terminate on an ordered network and miscounts
+    // copies.
     let mut copies: Vec<Sent<M>> = match network {
         Network::Ordered(links) => return links.values().flatten().copied().collect(),
         Network::UnorderedDuplicating(set, _) => set.iter().map(|envelope| envelope.msg).collect(),
@@ -47,8 +48,9 @@ pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
     }
 }
 
-/// Removes surplus copies, then forgotten messages, then the oldest messages of full links.
-/// Returns `false` if a full link forbids the step instead.
+/// Applies the environment's bounds to `network`. Removes copies beyond `copies_max`, then messages
+/// that satisfy `is_forgotten`, then the oldest messages of overfull links. Under
+/// `FullLinks::HoldUp`, an overfull link makes this return `false` instead.
 pub fn bound<M: Data>(
     network: &mut Network<Sent<M>>,
     environment: &Environment,

@@ -1,4 +1,5 @@
-//! Decides whether subsumption applies: nothing may depend on the absence of a message.
+//! Decides whether subsumption is sound for a model. It is sound only if no step or property
+//! depends on the absence of a message.
 
 use quorate_checker::quotient::SAME_STEPS;
 
@@ -6,20 +7,23 @@ use crate::environment::{Environment, NetworkKind, Timers};
 use crate::ids::model::{Kind, Outline, Reduction, Subject, outlines};
 use crate::ids::scope::{Reads, Scope};
 
-/// Why a subject needs the full search.
+/// The reason why subsumption cannot check a model, which then needs the full search.
 #[derive(Debug)]
 pub struct Declined(pub String);
 
 /// How a property is evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
-    /// The search decides the property, because a state that subsumes a witness is also a witness.
+    /// Subsumption decides the property. Adding messages to a witness state gives another witness,
+    /// so skipping subsumed states loses nothing.
     Decided(Scope),
-    /// An unscoped property that expects a witness. The search cannot prove that none exists.
+    /// The property may read the whole state, and an example or counterexample is expected.
+    /// Subsumption may find one, but cannot prove that none exists.
     Witnessed,
     /// The check of symmetry, which is evaluated on a sample of the states.
     Sample,
-    /// A liveness property of a system that settles. Its search starts at every tuple.
+    /// A liveness property under partial synchrony. A separate search checks it, by letting the
+    /// system stabilise in each stored state.
     FromTuples,
 }
 
@@ -61,7 +65,8 @@ fn method(outline: &Outline) -> Result<Method, Declined> {
         }
         _ if !is_opaque => Ok(Method::Decided(scope)),
         _ if outline.expects_witness() => Ok(Method::Witnessed),
-        // Hide the network from the property. If the property reads it, subsumption is declined.
+        // Assume that the property ignores the network, and hide the network from it. If the
+        // property does read the network, the search notices and declines subsumption.
         Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
         Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
             "'{name}' is a step property without a scope"

@@ -1,4 +1,5 @@
-//! Evaluates properties on tuples and their messages, on one thread.
+//! Evaluates properties for one thread of the subsumption search. Each state comes in two pieces: a
+//! list of messages, and a *tuple* that holds everything else.
 
 use std::sync::atomic::Ordering;
 
@@ -12,11 +13,12 @@ use crate::ids::model::{Class, Kind, Network, Predicate, Subject};
 use crate::ids::state::{State, parts};
 use crate::ids::{Action, Id, IdSystem, Message, Scratch};
 
-/// A property without a scope, which is evaluated without a cache.
+/// A property that does not declare what it reads, so its results cannot be cached.
 struct Opaque {
     index: usize,
     is_of_steps: bool,
-    /// Whether the property has read the network. Until it does, states are built without messages.
+    /// Whether the property has ever read the network. Until then, it is evaluated on states
+    /// without messages, which are cheaper to build.
     reads_network: bool,
 }
 
@@ -95,19 +97,21 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// Whether a step that changes no state can be a witness of a promise. An opaque step property
-    /// need not see such steps, because without a witness it is left to the full search.
+    /// Whether stuttering steps must be checked, which is the case once some promise is broken.
+    ///
+    /// Unscoped step properties can safely miss these steps. If such a property gets no witness
+    /// here, the full search decides it.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
     }
 
-    /// Whether a step that only sends messages can be a witness.
+    /// Whether step properties must be checked on a delivery whose only effect is to send replies.
     pub fn sees_answers(&self, system: &IdSystem<'_>) -> bool {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the opaque properties on a state.
+    /// Evaluates the unscoped state properties on the state made of `tuple` and `messages`.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -116,7 +120,7 @@ impl<'a> Evidence<'a> {
         });
     }
 
-    /// Checks symmetry in a state.
+    /// Evaluates the built-in property that symmetry reduction is sound, on one sampled state.
     pub fn sample(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let Some(index) = self.sampled else {
             return;
@@ -130,7 +134,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on an action that leads to the tuple `next`.
+    /// Evaluates the step properties on `action`, which leads from `tuple` to `next`.
     #[inline]
     pub fn step(
         &mut self,

@@ -1,4 +1,4 @@
-//! Computes the successors of a tuple and its messages. Each thread has its own `Expander`.
+//! Computes successor states for the subsumption search. Each thread has its own `Expander`.
 
 use quorate::protocol::ProcessId;
 use quorate_checker::subsumption::{Antichains, Candidate, NO_PARENT, Number};
@@ -16,24 +16,29 @@ use crate::ids::orbits::Smallest;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Symmetry is checked in the first `SAMPLE_FIRST` states. After that, properties are compared in
-/// one state in `PERMUTE_EVERY`, and `Evidence::sample` runs on one state in `COMPARE_EVERY`.
+/// Sampling rates for the two symmetry checks. Both run on each of the first `SAMPLE_FIRST` states.
+/// After that, every `PERMUTE_EVERY`th state has its properties evaluated on a permuted copy, and
+/// every `COMPARE_EVERY`th state goes to `Evidence::sample`.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state, split into its tuple and its unrecorded messages.
+/// A state, split for subsumption. One state subsumes another if its `tuple` is equal and its
+/// `messages` are a superset. The tuple holds the processes, the view, the counters and the
+/// messages that `Application::is_recorded` selects.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
-    /// The process that just stepped, and the number of leading `messages` inherited from the
-    /// parent state. [`Steps::close`] must have nothing to add to that parent.
+    /// `(p, n)` means that process `p` just stepped, and that the first `n` messages come from the
+    /// parent state. [`Steps::close`] uses this to skip deliveries that it tried in the parent, so
+    /// the parent must already be closed.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// Receives a successor, the actions that lead to it, and whether to store it. A successor after an
-/// unnoticed crash is checked against the properties, but not stored.
+/// A callback that receives a successor, the actions that lead to it, and whether to store it. The
+/// flag is `false` after a crash that no other process can notice. Such a state is only checked
+/// against the properties.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -48,9 +53,10 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Caches a tuple's canonicalising permutation, if unique, and the key of its canonical form.
+    /// Maps the hash of a tuple to the permutation that canonicalises it, and to the hash of the
+    /// result. A tuple with several such permutations is not cached.
     orbits: Cache<(usize, Key)>,
-    /// Buffers that are not in use.
+    /// A pool of buffers for reuse.
     spare: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
 }
@@ -77,7 +83,7 @@ impl<'a> Expander<'a> {
         self.directory.update(self.steps.subject.system().tables);
     }
 
-    /// The initial states as candidates.
+    /// Returns the initial states, ready for insertion into the set of stored states.
     pub(super) fn begin(&mut self) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &steps.subject.system();
@@ -91,7 +97,8 @@ impl<'a> Expander<'a> {
         expansion
     }
 
-    /// Evaluates the properties on the states in `numbers`, and finds their unsubsumed successors.
+    /// Evaluates the properties on the stored states whose indexes are `numbers`. Collects their
+    /// successors, except those that a state in `kept` subsumes.
     pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
@@ -123,7 +130,8 @@ impl<'a> Expander<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// Splits `state` into its tuple and its unrecorded messages.
+    /// Moves the messages of `state` into a separate list, except those that
+    /// `Application::is_recorded` selects.
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
@@ -150,8 +158,9 @@ impl<'a> Steps<'a> {
         self.evidence.opaque_state(system, state.0, state.1);
     }
 
-    /// Evaluates the properties on a stored state and, for a sample, on its permutations. An
-    /// asymmetric property is then exposed by a witness that no run confirms.
+    /// Evaluates the properties on a stored state. For a sample of the states, also evaluates them
+    /// on permuted copies. This exposes an asymmetric property: a copy yields a witness that the
+    /// replay cannot reproduce.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -174,7 +183,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors whose tuple differs from `tuple`.
+    /// Visits the successors of a state. Skips the steps that only add to `messages`, because
+    /// `close` takes those.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -232,7 +242,9 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Visits a state after unnoticed crashes. Only a recovery or another crash follows it.
+    /// Visits `down`, a state reached by crashes that no other process can notice. From there,
+    /// explores only recoveries and further crashes. Any other step could have happened before the
+    /// crashes.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -246,7 +258,8 @@ impl<'a> Steps<'a> {
         actions.clear();
         system.faults(&down.tuple, &mut actions);
         for &action in &actions {
-            // A recovery between two crashes reaches the same states as one after both.
+            // Explore a recovery only after a single crash. Recovering after two crashes reaches
+            // the same states as recovering between them.
             let follows = match action {
                 Action::Recover(id) => crashes.len() == 1 && crashes[0].process() == Some(id),
                 _ => matches!(action, Action::Crash(..)),
@@ -266,8 +279,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Applies and checks an action. If the tuple is unchanged, returns `false` without writing
-    /// `next.messages`.
+    /// Applies `action`, writes the successor to `next`, and evaluates the step properties. If
+    /// `next.tuple` equals `tuple`, returns `false` and leaves `next.messages` stale.
     #[inline]
     fn step(
         &mut self,
@@ -278,7 +291,8 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // Even if it only sends, an action changes the subsumed states that lack its messages.
+        // Also check an action that only resends messages. It changes nothing here, but this state
+        // stands for subsumed states with fewer messages, where the action is a real step.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -308,7 +322,8 @@ impl<'a> Steps<'a> {
         true
     }
 
-    /// Writes the tuple after an action, and returns all messages that the action sends.
+    /// Applies `action` to `tuple`, and writes the result to `next`. Returns all messages that the
+    /// action sends.
     #[inline]
     fn step_tuple<'s>(
         &mut self,
@@ -322,7 +337,8 @@ impl<'a> Steps<'a> {
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
-    /// Whether a message that was just sent is in flight outside the tuple.
+    /// Whether a newly sent message belongs in `Split::messages`. Lost and spent messages are
+    /// dropped, and recorded messages are stored in the tuple instead.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
         let facts = *self.catalogue.facts(id);
@@ -331,7 +347,8 @@ impl<'a> Steps<'a> {
             && !(self.catalogue).is_spent(system, tuple, id, &mut self.scratch)
     }
 
-    /// Takes every step that only adds messages, and reports each to `taken`.
+    /// Saturates a state: takes steps that only add messages, until none adds a new one. The result
+    /// subsumes all the intermediate states. Reports each action to `taken`.
     pub fn close(
         &mut self,
         system: &IdSystem<'_>,
@@ -436,8 +453,9 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// A measure that mostly grows along a run. States with lower values are expanded first, so the
-    /// maximal states of a tuple are usually known before the tuple is expanded.
+    /// The priority of a state in the queue, lowest first. The value tends to grow along a run. In
+    /// this order, the search usually discovers that a state is subsumed before it would expand
+    /// that state.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.code.progress(part))

@@ -1,6 +1,7 @@
 //! Stores sets of messages as unsorted lists of ids, and caches facts about messages per thread.
 //!
-//! The order of a list follows from the run that made it, so it does not depend on the ids.
+//! Messages are listed in the order in which the run sent them, so the order is independent of how
+//! ids were assigned.
 
 use foldhash::HashMap;
 use quorate::protocol::ProcessId;
@@ -15,7 +16,8 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 pub struct Facts<'a> {
     pub message: Message,
     pub hash: u64,
-    /// The message's index among those to its receiver. `link_slot` is its index within its link.
+    /// The message's index among all known messages to the same receiver. `link_slot` is its index
+    /// among those that also have the same sender.
     inbox_slot: u32,
     pub link_slot: u32,
     /// Whether the message is removed as soon as it is sent.
@@ -24,7 +26,7 @@ pub struct Facts<'a> {
     pub is_recorded: bool,
     /// [`crate::Application::merge_key`].
     key: Option<u64>,
-    /// The message under each permutation; empty until it is needed.
+    /// The permuted copies of the message, indexed by permutation. Filled on first use.
     forms: &'a [Id],
 }
 
@@ -33,9 +35,9 @@ pub struct Facts<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The process only sends messages that are not recorded.
+    /// The receiver only sends replies, and `Application::is_recorded` selects none of them.
     Answered,
-    /// The tuple may change.
+    /// The receiver changes state, emits an output or sends a recorded message.
     Other,
 }
 
@@ -50,12 +52,13 @@ struct Cell {
 pub struct Catalogue<'a> {
     subject: &'a dyn Subject,
     facts: Vec<Facts<'a>>,
-    /// For each process state, a cell for each message to it. A step asks about many messages of
-    /// one process, and these rows answer from a few cache lines.
+    /// Indexed by the id of the receiver's state, then by the message's `inbox_slot`. A step looks
+    /// up many messages for one receiver, so this layout touches few cache lines.
     cells: Vec<Vec<Cell>>,
     /// The number of known messages on each link.
     links: HashMap<(ProcessId, ProcessId), u32>,
-    /// A message is marked if its entry equals `stamp`.
+    /// A set of messages, indexed by id. A message is in the set if its entry equals `stamp`, so
+    /// incrementing `stamp` clears the set.
     marks: Vec<u64>,
     stamp: u64,
 }
@@ -157,7 +160,7 @@ impl<'a> Catalogue<'a> {
         delivery
     }
 
-    /// Whether a message is removed from a tuple because it is spent.
+    /// Whether message `id` is obsolete in the state `tuple`, and should be removed.
     #[inline]
     pub fn is_spent(
         &mut self,
@@ -171,7 +174,8 @@ impl<'a> Catalogue<'a> {
         *cell.is_past.get_or_insert_with(is_past) && system.is_spent(tuple, message, scratch)
     }
 
-    /// Applies permutation `at` to `messages`. Writes the result to `permuted`, and summarises it.
+    /// Applies the permutation at index `at` to `messages`, and writes the result to `permuted`.
+    /// Returns the result's hash and Bloom filter.
     #[inline]
     pub fn permute(&mut self, messages: &[Id], at: usize, permuted: &mut Vec<Id>) -> Summary {
         permuted.clear();
@@ -247,7 +251,7 @@ impl MessageSets for Catalogue<'_> {
         self.marked(other) == other.len()
     }
 
-    /// Sets are merged if they have the same keys.
+    /// Finds the first of `others` that has the same merge keys as `set`, and returns their union.
     fn merged<'a>(
         &mut self,
         set: &[Id],

@@ -1,5 +1,7 @@
-//! Subsumption: skips a state if another state has the same tuple and all of its messages. The
-//! *tuple* of a state is its processes, its view, its counters and its recorded messages.
+//! Subsumption: skips a state if another state differs only by having more messages in flight.
+//!
+//! The part that must be equal is called the *tuple*. It holds the processes, the view, the
+//! counters and the *recorded* messages, which `Application::is_recorded` selects.
 //!
 //! * **Claim:** keeping only the maximal states reaches every tuple. On a set network a delivery
 //!   removes nothing, so a state can take every step of a state that it subsumes.
@@ -7,9 +9,10 @@
 //!   `docs/evidence/reductions.md` has the details and the rest of the argument.
 //! * **Checked:** by `admission` before the search, and by `probe` during it.
 //!
-//! States are expanded in batches. The threads only read the kept states, and their results are
-//! inserted in the order of the batch, so the results do not depend on the number of threads. Only
-//! the count of transient states does, and with it the point at which a limit stops the search.
+//! States are expanded in batches. Worker threads only read the stored states, and their results
+//! are inserted in batch order. The outcome is therefore independent of the number of threads. The
+//! exception is the liveness search's count of non-quiescent states, which affects when a limit
+//! stops the search.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -44,27 +47,30 @@ pub enum Mode {
     Exact,
     /// As `Exact`, but the search ends when every property has a witness.
     Confirming,
-    /// States with the same tuple and merge keys are merged. This adds unreachable states.
+    /// Merges states that differ only in their messages and have the same merge keys, by taking the
+    /// union of the messages. A merged state may be unreachable.
     Merging,
 }
 
 /// The result of a search.
 pub struct Subsumed<'a> {
     pub end: End,
-    /// `unique` counts the maximal states.
+    /// The search statistics. `progress.unique` counts only the states that no other state
+    /// subsumes.
     pub progress: Progress,
-    /// For each property: the first state whose expansion met a witness.
+    /// For each property, the first state whose expansion found an example or a counterexample.
     pub witnesses: Vec<Option<Number>>,
     pub methods: Vec<Method>,
     pub kept: Antichains,
-    /// The search from tuples, if there is a liveness property.
+    /// The liveness search, if there is a liveness property.
     pub liveness: Option<Liveness<'a>>,
-    /// The deepest state, if [`Growth`] has stopped the search.
+    /// The deepest state, if the search stopped because [`Growth`] suspects an infinite state
+    /// space.
     pub grown: Option<Number>,
 }
 
-/// This many transient states count as one towards the limit on states. They are not kept, but
-/// their number determines the time that some searches take.
+/// This many transient (non-quiescent) states of the liveness search count as one state towards the
+/// state limit. They are not stored, but they can dominate the running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
@@ -84,16 +90,20 @@ struct Search<'a> {
     catalogue: Catalogue<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
-    /// The number of visits to transient states: stable states that have messages in flight.
+    /// The number of visits to transient states, which are the non-quiescent states after
+    /// stabilisation.
     transient: AtomicUsize,
     result: Subsumed<'a>,
 }
 
-/// Receives the result of the safety search, before any post-stabilisation step enters the tables.
+/// A callback that receives the result of the safety search. It runs before the liveness search
+/// adds its own steps to the tables.
 pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
-/// Visits every tuple of a subject, and looks for witnesses of its first `count` properties.
-/// Without `inspect`, liveness is checked during the search, which finds violations sooner.
+/// Runs the subsumption search on the first `count` properties of `subject`.
+///
+/// With `inspect`, liveness is checked after the safety search. Otherwise the two are interleaved,
+/// which finds violations sooner.
 ///
 /// # Errors
 ///
@@ -163,15 +173,16 @@ pub fn search<'a>(
         }
     }
     search.monitor.report(progress);
-    // `Found` triggers an exact search, so the memory limit does not hide a possible violation.
+    // If merging ran out of memory after seeing a possible violation, report `Found`. The caller
+    // then runs an exact search to confirm the violation.
     if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
         search.result.end = End::Found;
     }
     Ok(search.result)
 }
 
-/// Whether a finding about this property ends an exact search. An inconclusive finding ends the
-/// search only if `stop_at` names the property.
+/// Whether an exact search should stop after a result for this property. If the result is
+/// inconclusive (`is_witness` is false), it stops only if `stop_at` names the property.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)
@@ -269,7 +280,7 @@ impl Search<'_> {
         }
     }
 
-    /// The expansions of the chunks of a batch, in order.
+    /// Expands `batch` in parallel. Returns one result per chunk, in batch order.
     fn expand(&mut self, batch: &[Number]) -> Result<Vec<Expansion>, Declined> {
         let Subsumed {
             witnesses, kept, ..
@@ -292,7 +303,8 @@ impl Search<'_> {
             let outline = &self.outlines[property];
             if result.witnesses[property].is_none() {
                 result.witnesses[property] = Some(number);
-                // A merged state may be unreachable.
+                // Announce the violation at once, except when merging: a merged state may be
+                // unreachable.
                 if self.mode != Mode::Merging
                     && matches!(outline.kind, Kind::Always | Kind::EveryStep)
                 {

@@ -5,7 +5,8 @@ use quorate_checker::subsumption;
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// [`subsumption::map_chunks`] for work that runs the model, which may panic.
+/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics or reads a hidden
+/// network.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

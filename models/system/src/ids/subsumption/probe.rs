@@ -1,6 +1,7 @@
-//! Notices that a function reads a network that was hidden from it.
+//! Detects whether a property or a guard reads the network. The function gets a state with a
+//! *hidden* network, a placeholder that unwinds when read.
 //!
-//! A function that never reads the network has the same result in all states of a tuple.
+//! If the function never reads the network, its result holds for any set of messages in flight.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

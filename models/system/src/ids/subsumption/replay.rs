@@ -31,8 +31,8 @@ pub fn way(
     Some((initial, state, actions))
 }
 
-/// A run to the witness of `property` that was found while expanding state `number`. `None` if the
-/// system has no such run through that state.
+/// Rebuilds a run to an example or counterexample of `property`, which the search found while
+/// expanding the stored state `number`. Returns `None` if no real run confirms it.
 pub fn witness(
     subject: &dyn Subject,
     kept: &Antichains,
@@ -42,7 +42,8 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // `successors` omits the actions that leave the tuple unchanged, so try those too.
+    // The witness may be a step that only sends messages or changes nothing. `successors` omits
+    // such steps, so also try each enabled action.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))
@@ -74,7 +75,8 @@ pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRu
     }
 }
 
-/// The successors, closed under steps that only add messages, each with the actions that reach it.
+/// Lists the successors of `state`, each with the actions that reach it. As in the search, a
+/// successor to be stored also takes all steps that only add messages.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,

@@ -39,7 +39,7 @@ where
         &self.on_ids().symmetry().permutations[at].0
     }
 
-    /// The timers of a process that may fire, permuted and sorted.
+    /// Lists the timers that may fire at `process`, permuted by `to` and sorted.
     fn permitted_timers(&self, process: Id, to: &Permutation) -> Vec<P::Timer> {
         let timers = self.tables.process(process).timers.iter();
         let timers = timers.filter(|timer| timer.is_permitted);
@@ -79,7 +79,8 @@ where
         Ok(())
     }
 
-    /// Compares a step of a process with the step of `other`, its image under permutation `at`.
+    /// Checks that a step commutes with the permutation at index `at`. `other` is the permuted
+    /// process. Given the permuted `input`, it must produce the permuted `outcome`.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -128,7 +129,8 @@ where
         let mut expected: Vec<Envelope<P::Message>> = expected
             .map(|message| self.envelope(*message).permuted(to))
             .collect();
-        // The order of sends on different links is not observable.
+        // Sort by link before comparing, because the order of sends on different links is not
+        // observable.
         sent.sort_by_key(Envelope::link);
         expected.sort_by_key(Envelope::link);
         if sent != expected {

@@ -99,7 +99,7 @@ where
         SAME_STEPS,
         Condition::Always(scoped!(
             |orbits: &Quotient<System<P, A>>, state: &Representative<SystemState<P, A>>| {
-                // A search evaluates this predicate once per orbit.
+                // Count the orbit here, because a search evaluates this predicate once per orbit.
                 orbits.model.count_orbit(state);
                 orbits.has_same_steps(state, &[], &claims, System::another)
                     && agrees_with_images(orbits, state.canonical(), &claims)
@@ -132,7 +132,8 @@ where
         permutations,
         ..
     } = system.symmetry();
-    // The replay of a counterexample must see the difference again.
+    // Stop comparing once the budget is used up, unless a mismatch was found. In that case, the
+    // replay of the counterexample must detect the mismatch again.
     if compared.load(Relaxed) > IMAGES_MAX && !differs.load(Relaxed) {
         return true;
     }
@@ -196,8 +197,9 @@ where
     }
 }
 
-/// Permutes a process, and sorts consecutive held-back messages by receiver, as a broadcast does.
-/// Sorting is sound because no network preserves the order of messages to different receivers.
+/// Permutes the process ids in `process`. Consecutive messages that wait for a flush are then
+/// sorted by receiver, to match the order of a broadcast. Sorting is sound because no network
+/// preserves the order of messages to different receivers.
 fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Process<P> {
     let receiver = |release: &Release<P>| match release {
         Release::Send { to, .. } => Some(*to),

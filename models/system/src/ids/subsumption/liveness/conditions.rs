@@ -1,4 +1,5 @@
-//! Checks the steps between stabilisation and the first timeout, which the liveness search skips.
+//! Checks the steps between stabilisation and the first timeout. The main liveness search skips
+//! those steps, because it starts with an empty network.
 
 use foldhash::HashSet;
 use itertools::Itertools;
@@ -17,8 +18,10 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
     numbers.map(|number| kept.state(number))
 }
 
-/// Finds a delivery or a flush that may cause itself forever, so that the network never drains
-/// after stabilisation. Replies to spent messages are covered by the check of spent messages.
+/// Looks for a delivery or a flush that can trigger itself again through a chain of messages. Such
+/// a cycle could keep the network from draining after stabilisation.
+///
+/// Cycles among spent (obsolete) messages are left to `check_forgetting`.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -32,7 +35,7 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
                 Input::Flush => None,
                 _ => continue,
             };
-            // The search has stepped only one permutation of each state.
+            // Add every permuted copy of the step, because symmetry reduction explored only one.
             for at in 0..tables
                 .symmetry
                 .as_ref()
@@ -62,7 +65,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
             }
         }
     }
-    // Model a flush as a message that a process sends to itself when it leaves a record pending.
+    // Model a flush as a message from a process to itself. The process sends it whenever a step
+    // leaves a write pending.
     let messages = tables.messages.count();
     let reactions = steps.into_iter().map(|(states, received, sent)| {
         let after = tables.process(states[1]);
@@ -84,7 +88,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Collects the goals that become due or are dropped before the first timeout after stabilisation.
+/// Scans the steps up to the first timeout after stabilisation. Records which goals become due
+/// (triggered but not reached), and which lose their trigger before they are reached.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -97,7 +102,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut judge);
         seen.step(before.0, after.0);
-        // A kept state stands for its permutations only if the goals treat them alike.
+        // If a goal is asymmetric in either state, this step cannot represent its permuted copies.
+        // Record each copy separately.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -109,7 +115,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // The search stores no states after unnoticed crashes, so they are rebuilt here.
+    // The safety search does not store the state after a crash that no process notices. Rebuild
+    // those states by crashing each allowed set of processes.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

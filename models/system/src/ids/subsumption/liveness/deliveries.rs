@@ -15,40 +15,43 @@ use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
 const DELIVERIES_MAX: usize = 500;
-/// If `Deliveries::ends` caches more states than this, it is cleared before the next exchange.
+/// The size limit of the `Deliveries::ends` cache, in states. A larger cache is cleared before the
+/// next timeout or request is explored.
 const REMEMBERED_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
-/// Actions that lead to no quiescent state.
+/// A sequence of actions in which the network never drains.
 pub struct Endless {
     pub actions: Vec<Action>,
     /// The number of actions before the cycle, if `actions` has a cycle.
     pub cycle: Option<usize>,
 }
 
-/// Why the steps from a quiescent state are not known.
+/// The reason why the successors of a quiescent state could not be computed.
 pub enum Trouble {
     Endless(Endless),
-    /// A goal tells interchangeable processes apart.
+    /// A liveness goal distinguishes between interchangeable processes, so symmetry is unsound.
     Asymmetric,
     Limit(quorate_checker::End),
 }
 
-/// The limit that stops the search, if one is reached. The argument is the number of states
-/// visited since the last call.
+/// A callback that checks the resource limits, and returns `Some` if the search must stop. Its
+/// argument is the number of states visited since the last call.
 pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and the goals that are due on the way to it (see [`Goals::joined`]). The mask
-/// is the union over all runs to the state.
+/// A quiescent state, with a mask of the goals that were due (triggered but not reached) on the way
+/// there. [`Goals::joined`] combines the masks along one path. The masks of different paths are
+/// ORed.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes are stepped. Holds the marks of the previous state.
+    /// Step all processes. The field gives the goals and triggers that held in the previous state.
     Whole(Marks),
-    /// See [`Deliveries::ends_by_parts`]. Holds the processes that are assumed not to change.
+    /// Step only some processes: see [`Deliveries::ends_by_parts`]. The processes in the set are
+    /// assumed to reply without changing state.
     Part(ProcessSet),
 }
 
@@ -70,24 +73,27 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry, which merges the cases of each property.
+    /// Whether the search uses symmetry reduction. If so, the goal bits of each property are merged
+    /// into one, because a permutation may reorder them.
     pub is_symmetric: bool,
-    /// Whether the search is symmetric, and a goal has told interchangeable processes apart.
+    /// Whether a goal has distinguished between interchangeable processes. Set only if
+    /// `is_symmetric`.
     pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
     pub invariants: Invariants<'a>,
-    /// The indexes of the invariants that the visited states violate, until the runner takes them.
+    /// The indexes of the invariants found violated. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// Maps a state to the list of quiescent states that it leads to. Each entry has three words:
-    /// the id of the interned state, and the two halves of its mask.
+    /// Maps a state to the interned list of the quiescent states that it leads to. Each list entry
+    /// is three `u32`s: the id of a state, then the low and high halves of its mask of due goals.
     ends: HashMap<Key, Id>,
-    /// Caches [`Self::search_part`], whose calls repeat most often.
+    /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
-    /// The states since the last timeout, and the actions that led to them.
+    /// The current depth-first path since the last timeout: each state's hash, with the action that
+    /// led to it.
     way: Vec<(Key, Action)>,
-    /// Buffers that are not in use.
+    /// A pool of buffers for reuse.
     spare: Vec<Vec<Action>>,
     /// The number of states visited since the last call of the [`Limit`].
     uncounted: usize,
@@ -141,8 +147,11 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// The quiescent states that `next` leads to, in an order that does not depend on ids. `next`
-    /// is the result of taking `action` in a quiescent state whose marks are `marks`.
+    /// Drains the network from `next` in every order, and returns the resulting quiescent states.
+    /// They are sorted by content hash, so the order is deterministic.
+    ///
+    /// `action` led to `next` from a quiescent state. `marks` gives the goals and triggers that
+    /// held in that earlier state.
     pub fn ends(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -153,7 +162,9 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // If every goal is already due, the intermediate states cannot change the result.
+        // With `blanks`, all goals have the form "eventually always". If they are all false
+        // already, the intermediate states cannot change the result, so try the faster search that
+        // skips some of them.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -179,7 +190,8 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Steps only the participants (`inside`), so the result is independent of other processes.
+    /// Finds the quiescent states with a partial-order reduction. It interleaves only the
+    /// *participants* (`inside`), so the cached result is independent of the other processes.
     ///
     /// * A non-participant receives its messages last. This valid order represents all orders if
     ///   the process sends nothing, and its messages are identical or do not change it.
@@ -229,7 +241,9 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    // No other part of the search sees the state between two equal messages.
+                    // An earlier copy of this message has already changed the receiver. Check the
+                    // invariants here, because nothing else visits the state between the two
+                    // deliveries.
                     if changes && receiver != parts(state).0[to.index()] {
                         self.check(&whole, None);
                     }
@@ -243,8 +257,11 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// The quiescent states of the `inside` processes, with messages to the others still in flight.
-    /// If a process in `unchanging` changes, returns that process instead. `None` on any `Trouble`.
+    /// Runs only the `inside` processes until they are quiescent. Messages to other processes stay
+    /// in flight. Returns `(list, None)`, where `list` holds the resulting states.
+    ///
+    /// Returns `(0, Some(p))` if process `p` changes although it is in `unchanging`. Returns `None`
+    /// on any `Trouble`.
     fn search_part(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -278,7 +295,8 @@ impl<'a> Deliveries<'a> {
         })
     }
 
-    /// The id of the list of quiescent states that `state` leads to. `action` produced `state`.
+    /// Searches depth-first for the quiescent states reachable from `state`, and returns the id of
+    /// their list. `action` is the step that led to `state`.
     fn search(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -337,7 +355,8 @@ impl<'a> Deliveries<'a> {
         };
         let mut lists = SmallVec::<[Id; 8]>::new();
         for &action in &actions {
-            // A step that changes nothing is a cycle.
+            // Recurse even if the step changes nothing, so that the self-loop is reported as a
+            // cycle.
             next.copy_from_slice(state);
             system.apply_settled(&mut next, action, &mut self.scratch);
             let list = self.search(context, mode, action, &next)?;

@@ -1,4 +1,5 @@
-//! Represents liveness properties as bit masks, with one bit for each case of each property.
+//! Represents liveness goals as bit masks. A leads-to property has one bit for each of its
+//! trigger/goal pairs (its *cases*). Every other liveness property has one bit.
 
 use quorate::protocol::Permutation;
 use quorate_checker::stepper::Plane;
@@ -10,14 +11,15 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, News};
 
-/// With more permutations than this, goals are compared only under swaps of two processes.
+/// `Goals::tell_apart` tries every permutation if there are at most this many. Otherwise it tries
+/// only swaps of two processes.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
 #[derive(Clone, Copy, Default)]
 pub struct Marks {
     pub reached: Mask,
-    /// The bit of a property without a trigger is always set.
+    /// The triggers that hold. A property without a trigger counts as always triggered.
     pub triggered: Mask,
 }
 
@@ -28,7 +30,7 @@ impl Marks {
     }
 }
 
-/// A summary of the marks of the visited states and steps.
+/// Accumulates, over all visited steps, which goals were ever due and which were dropped.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -54,16 +56,19 @@ pub struct Goals<'a> {
     pub subject: &'a dyn Subject,
     /// The number of the subject's properties that are checked.
     pub checked: usize,
-    /// The index of each property, and its bits.
+    /// For each liveness property, its index in `subject` and the mask of its goal bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// A property without a trigger has its goal here as a placeholder.
+    /// The trigger for each entry of `goals`. If a property has no trigger, its goal fills the
+    /// slot.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of *eventually always* properties. A cycle violates any other property only if its
-    /// goal is due in every state of the cycle.
+    /// The bits of the *eventually always* properties. A cycle violates these if the goal is false
+    /// in any of its states. For other properties, the goal must be due in all of its states.
     pub lasting: Mask,
-    /// Placeholders for the view (by stage) and for crashed processes, if nothing reads them.
+    /// Placeholders that `forget` substitutes for irrelevant data: one view for each stage of the
+    /// `NewWork` client, and one crashed state for each process. `None` if a goal or a retry may
+    /// read the real values.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -115,7 +120,7 @@ impl<'a> Goals<'a> {
         Ok(this)
     }
 
-    /// The number of goal bits, one for each case of each property.
+    /// The total number of goal bits of all properties.
     pub fn count(&self) -> usize {
         self.goals.len()
     }
@@ -135,7 +140,8 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// Whether permuting `state` changes its `marks`, other than by reordering cases.
+    /// Whether the goals distinguish `state` from one of its permuted copies. A permutation may
+    /// reorder the bits of a property, so this compares only how many of them are set.
     pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -160,19 +166,22 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// Collapses each property's bits into its first bit, because permutations reorder the cases.
+    /// ORs each property's bits into its first bit. Permuting the processes may reorder a
+    /// property's bits, but leaves this result unchanged.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the due goals of consecutive run segments: OR for `lasting` bits, otherwise AND.
+    /// Combines the masks of due goals from two consecutive segments of a run. An *eventually
+    /// always* goal is due if it is due in either segment. Any other goal must be due in both.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
     }
 
-    /// Whether `outputs` can affect the new client, in an exchange that begins in `state`.
+    /// Whether `outputs` can change the progress of the `NewWork` client. Always `false` if that
+    /// client has not started in `state`.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
@@ -182,7 +191,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Clears the parts of a stable state that no goal and no step can read.
+    /// Resets the view, the fault counts and the crashed processes, so that more states coincide.
+    /// Does nothing if a goal or a step after stabilisation may read them.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -1,4 +1,5 @@
-//! Builds the graph of the quiescent states after stabilisation and the exchanges between them.
+//! Builds the graph of the quiescent states after stabilisation. Each edge is an *exchange*: a
+//! timeout or a request, followed by all the deliveries and flushes that it causes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,18 +15,21 @@ use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
 
-/// A run with this many timeouts and no repeated state suggests that the graph is infinite. The
-/// number rises with the memory limit.
+/// If a run has this many timeouts without repeating a state, the graph is presumed infinite. A
+/// higher memory limit scales this threshold up.
 pub const TIMEOUTS_MAX: usize = 1000;
-/// Beyond this depth, batches are small, so that the search reaches `TIMEOUTS_MAX` quickly.
+/// Beyond this depth, the search expands only a few nodes at a time. It is then nearly depth-first,
+/// and reaches `TIMEOUTS_MAX` quickly if the graph is infinite.
 const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// `None` represents the intermediate states of an exchange, if they affect the due goals.
+    /// The quiescent state, or `None` for an intermediate vertex. Such a vertex is inserted when
+    /// the states along an edge have different due goals than its endpoints imply.
     place: Option<Place>,
     due: Mask,
-    /// The quiescent state from which this vertex was found. `depth` counts exchanges from a start.
+    /// The quiescent state from which this vertex was first reached. `depth` is the length of the
+    /// chain of parents.
     parent: Option<Node>,
     depth: u16,
     edges: Range<usize>,
@@ -45,7 +49,8 @@ pub struct Graph {
     places: HashMap<Place, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
-    /// Maps each violated invariant to the first node whose state or exchange violates it.
+    /// Maps each violated invariant to the first node where it failed, either in the node's own
+    /// state or along an outgoing edge.
     pub violations: BTreeMap<usize, Node>,
 }
 
@@ -102,8 +107,9 @@ impl Graph {
         })
     }
 
-    /// Adds every node that is reachable from the new nodes. `limit` receives the number of
-    /// quiescent states, and the number of transient states since its last call.
+    /// Expands nodes until every reachable node is in the graph. `limit` can stop the search. It
+    /// receives the total number of quiescent states, and the number of other states visited since
+    /// its last call.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

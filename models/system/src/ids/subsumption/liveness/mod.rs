@@ -1,4 +1,8 @@
-//! Checks liveness of a system that [settles](crate::ids::settling), starting at every tuple.
+//! Checks liveness under [partial synchrony](crate::ids::settling).
+//!
+//! The system may stabilise in any state that the safety search stored. From there, it moves
+//! between quiescent states by *exchanges*. An exchange is a timeout or a request, followed by all
+//! the deliveries and flushes that it causes.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -8,14 +12,15 @@
 //! | `conditions` | checks the steps before the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
-//! The search also evaluates [`Invariants`] in the states that it visits. It runs after the
-//! checks of the other reductions, because those checks read the tables.
+//! The search also evaluates [`Invariants`] in the states that it visits. It must run after the
+//! soundness checks of the reductions, because it adds steps to the tables that they read.
 //!
 //! If all goals concern only the running processes, the search omits the view and the processes
 //! that stay down. It then steps only the processes that take part in an exchange of messages.
 //!
-//! With symmetry, the search begins on canonical states. That graph has more runs than the system,
-//! so it can only prove a property. After its first finding, the search continues without symmetry.
+//! With symmetry, the search begins on canonical states. That graph over-approximates the runs of
+//! the system, so a violation in it may be spurious. At the first violation or other problem, the
+//! search therefore continues without symmetry.
 
 use std::collections::BTreeMap;
 
@@ -48,7 +53,8 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// How many timeouts and how many deliveries a report shows if a run never repeats a state.
+/// A report truncates a run that never repeats a state. These are the limits, as
+/// `(timeouts, deliveries)`.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -56,10 +62,11 @@ const UNREPEATED: &str =
 const UNFAIR: &str = "After stabilisation, some deliveries can repeat while another message is delayed. \
     A search from tuples needs deliveries that end in every order.";
 
-/// The result for one property. Its run is `None` if the replay fails, as may happen with merging.
+/// The result for one liveness property. A run is `None` if it could not be replayed, for example
+/// because merging produced an unreachable state.
 #[derive(Clone)]
 pub enum Finding {
-    /// The wait is `None` if the goal is never due.
+    /// The property holds. `wait` is the longest wait for the goal, or `None` if no run ever waits.
     Holds {
         wait: Option<Wait>,
         is_vacuous: bool,
@@ -82,18 +89,22 @@ pub struct Liveness<'a> {
     search: SynchronousSearch,
     /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// The longest wait for each goal bit, including the waits found before symmetry was dropped.
+    /// The longest wait for each goal bit. These values survive `drop_symmetry`, which resets
+    /// `search`.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
     findings: Vec<Option<Finding>>,
-    /// The invariants violated after stabilisation, by index, each with a confirming run if any.
+    /// The invariants violated after stabilisation. Maps each index to a counterexample, or to
+    /// `None` if the replay failed.
     pub violations: BTreeMap<usize, Option<IdRun>>,
-    /// The indexes of the invariants that were evaluated on the runs from all tuples.
+    /// The indexes of the invariants that were checked after stabilisation. Empty unless the search
+    /// ran to completion.
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the runs after stabilisation are closed under permutation, ignoring campaign order.
+/// Whether the liveness search can use symmetry. Processes must take turns to campaign, and the
+/// sets of processes that may stay down must be closed under permutation.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -106,7 +117,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// Prepares a search, or returns `None` if the first `count` properties include no liveness.
+    /// Prepares a search. Returns `None` if there is no liveness property among the first `count`.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -140,14 +151,16 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// The index of each property that has a finding or a violation, and whether a run shows a bug.
+    /// Lists the properties that have a result so far, including violated invariants. Each index
+    /// comes with a flag that is `true` if a replayed run confirms a bug.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
         findings.chain((self.violations.iter()).map(|(index, run)| (*index, run.is_some())))
     }
 
-    /// The indexes of the liveness properties that some path violates, confirmed or not.
+    /// The indexes of the liveness properties that are violated in the graph, whether or not a
+    /// replay confirmed the violation.
     pub fn suspects(&self) -> impl Iterator<Item = usize> {
         self.findings()
             .filter(|it| matches!(it.1, Finding::Violated(_)))
@@ -159,7 +172,8 @@ impl<'a> Liveness<'a> {
         self.graph.states()
     }
 
-    /// Whether the search may skip combinations of processes while messages are in flight.
+    /// Whether the search may skip some interleavings of deliveries. If so, invariants on pairs of
+    /// processes are fully checked only in quiescent states.
     pub fn skips_pairs(&self) -> bool {
         self.goals.blanks.is_some()
     }
@@ -313,12 +327,13 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Checks the side conditions once the search has covered every tuple. Afterwards, every
-    /// property has a finding.
+    /// Gives every remaining property a finding, after checking the conditions that make the search
+    /// sound. Call this once `advance` has covered all stored states.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // The search ends early once every liveness property has a finding.
+        // Report the invariants as checked only if the search ran to completion. It stops early
+        // once every liveness property has a finding.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -343,15 +358,15 @@ impl<'a> Liveness<'a> {
         Ok(())
     }
 
-    /// Records a refusal with the reason `why` for each property that has no finding.
+    /// Marks every property without a finding as `Refused`, with the reason `why`.
     pub fn refuse_open(&mut self, why: &str) {
         for finding in &mut self.findings {
             finding.get_or_insert_with(|| Finding::Refused(why.to_owned(), None));
         }
     }
 
-    /// Returns a reason if the network may never drain after stabilisation. Steps in the tables
-    /// that do not come from stored states make this check less precise.
+    /// Returns an explanation if the network may never drain after stabilisation. This analyses
+    /// every step cached in the tables, so steps cached by another search can cause false alarms.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -14,10 +14,11 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// How often a replay may repeat a cycle. A view that the search ignored may change at first.
+/// The maximum number of times that a replay goes round a cycle until a state repeats. Once may not
+/// suffice, because the search ignored the application's view, which may still change.
 const TURNS_MAX: usize = 8;
 
-/// The maximum number of states that a replay searches for a violation within one exchange.
+/// The maximum number of states that `Replay::violate` searches.
 const LEAP_STATES_MAX: usize = 1 << 20;
 
 /// A run under construction.
@@ -29,7 +30,8 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// A short run that stabilises in `target`, a start state derived from stored state `number`.
+    /// Builds a short run that ends in `target`, just after stabilisation. `number` is the stored
+    /// state from which the search derived `target`.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -110,7 +112,9 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Appends an exchange that reaches `target` and matches `wanted`. Keeps `bit` due if possible.
+    /// Appends one timeout or request, and then the deliveries and flushes that lead to `target`.
+    /// The first action must be in the fairness class `wanted`, if given. Prefers a path on which
+    /// the goal `bit` is due (triggered but not reached).
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -146,7 +150,8 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Extends the run to the nearest state within one exchange that violates invariant `index`.
+    /// Extends the run to the nearest state that violates invariant `index`. Searches no further
+    /// than the next quiescent state.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -170,13 +175,15 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Follows a trace from its start. Returns the number of steps before its cycle, if it has one.
+    /// Replays `trace`, and returns `None` if that fails. The inner option is the number of steps
+    /// before the cycle, if the trace has one.
     pub fn follow(&mut self, graph: &Graph, trace: &Trace, bit: Mask) -> Option<Option<usize>> {
         let (mut stem, mut cycle, mut class) = (Vec::new(), Vec::new(), None);
         let begins = trace.cycle.unwrap_or(usize::MAX);
         let mut states = trace.states.clone();
         let mut classes = trace.classes.clone();
-        // A cycle may begin and end in the middle of an exchange.
+        // The cycle may start at an intermediate node, which has no state. If so, rotate it by one
+        // step so that it starts at a quiescent state.
         let is_late = trace
             .cycle
             .is_some_and(|at| graph.state(states[at]).is_none());
@@ -207,7 +214,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the steps that affect only data cleared by `Goals::forget`, as fairness requires.
+    /// Takes the enabled steps that change only data that `Goals::forget` clears. The search did
+    /// not see these steps, but the replayed cycle would be unfair without them.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -222,7 +230,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `turn` until its start state recurs. Returns the number of steps before the cycle.
+    /// Calls `turn` repeatedly, until the run returns to a state in which one of the calls began.
+    /// Returns the number of steps before that cycle.
     fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
         for _ in 0..TURNS_MAX {

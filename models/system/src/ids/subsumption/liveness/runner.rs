@@ -1,4 +1,5 @@
-//! Computes the states in which a tuple stabilises (its *starts*), and the exchanges that follow.
+//! Computes the nodes and edges of the liveness graph on one thread. The start nodes are the states
+//! just after stabilisation, and each edge leads to the next quiescent state.
 
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
@@ -24,11 +25,13 @@ pub struct Place {
 /// A timeout or a request, with all deliveries and flushes that it causes.
 pub struct Exchange {
     pub to: Place,
-    /// See [`End`](super::deliveries::End).
+    /// The goals that were due (triggered but not reached) along the way: see
+    /// [`End`](super::deliveries::End).
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// False for a request of new work, which a verdict does not count.
+    /// Whether this counts towards the number of timeouts that the verdict reports. Requests of the
+    /// `NewWork` client do not count.
     pub is_timeout: bool,
 }
 
@@ -39,7 +42,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The tuples and the starts that were seen.
+    /// The states that `starts` has already received or returned, so that it can skip duplicates.
     started: Cache<()>,
 }
 
@@ -57,7 +60,8 @@ pub fn class(action: Action, is_campaign: bool) -> Class {
     }
 }
 
-/// The actions that stabilise `state` while exactly the processes in `down` stay down.
+/// Lists the actions that crash the processes in `down` and then stabilise the system. Returns
+/// `None` if some other process is already down.
 pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> Option<Vec<Action>> {
     let already = system.down(state);
     let crashes = down.without(already).iter().map(|id| system.crash(id));
@@ -95,8 +99,9 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// A symmetric runner finds canonical states and their [`Round`]s. Otherwise, the runner steps
-    /// the unreduced system from each permutation of a tuple.
+    /// Creates a runner. If `is_symmetric`, it canonicalises states, and tracks election turns with
+    /// a [`Round`]. Otherwise it explores the unreduced system, from every permutation of each
+    /// stored state.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -123,7 +128,8 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// The states in which a tuple can stabilise. States returned earlier may be omitted.
+    /// Stabilises the stored state `tuple`, once for each set of processes that may stay down, and
+    /// returns the resulting states. May omit states that an earlier call returned.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -214,7 +220,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // All campaigns share one fairness class, because any process may be skipped.
+                // Put all election timeouts in one fairness class, because a `Round` may skip the
+                // turn of any single process.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

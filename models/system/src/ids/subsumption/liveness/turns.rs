@@ -1,7 +1,8 @@
 //! Makes processes campaign in turn, without breaking symmetry.
 //!
-//! [`crate::ids::time`] goes round the processes by id, and passes over those that cannot campaign.
-//! A [`Round`] forgets the order. It allows every run that any order of the ids allows.
+//! [`crate::ids::time`] gives turns in id order, skipping the processes that cannot campaign. That
+//! order is not symmetric, so a [`Round`] tracks only which processes have had a turn. This
+//! over-approximates the runs of every fixed order.
 
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
 
@@ -9,12 +10,15 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Round {
     campaigned: ProcessSet,
-    /// The processes that could not campaign when another did. Their turn may have been skipped.
+    /// The processes that were unable to campaign at some point in this round. The round may end
+    /// without them, because their turn may have been skipped.
     excused: ProcessSet,
 }
 
 impl Round {
-    /// The possible rounds after `process` campaigns. The list is empty if `process` must wait.
+    /// Lists the possible values after `process` campaigns: this round continues, or a new one
+    /// begins. The list is empty if `process` must wait. `able` holds the processes that could
+    /// campaign.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();
