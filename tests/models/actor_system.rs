@@ -198,6 +198,40 @@ fn both_frameworks_have_the_same_states_and_steps_across_crashes_on_each_network
 }
 
 #[test]
+fn both_frameworks_allow_a_second_crash_if_restarts_are_unlimited() {
+    fn crashes_twice(model: &impl OfSystem<State: Clone>) -> bool {
+        let step = |state, kind: &str| {
+            let mut steps = model.next_steps(&state).into_iter();
+            Some(steps.find(|it| format!("{:?}", it.0).starts_with(kind))?.1)
+        };
+        let first = model.init_states().remove(0);
+        ["Crash", "Recover", "Crash"]
+            .into_iter()
+            .try_fold(first, step)
+            .is_some()
+    }
+    let parameters = two_phase_commit::parameters::Parameters {
+        environment: Environment {
+            crashes: 1,
+            ..Environment::default()
+        },
+        ..Default::default()
+    };
+    for is_unlimited in [false, true] {
+        let system = || {
+            let protocol = two_phase_commit::mutants::unmutated(&parameters);
+            let mut system = two_phase_commit::model(&parameters, protocol).model;
+            if is_unlimited {
+                system.allow_any_restarts();
+            }
+            system
+        };
+        assert_eq!(crashes_twice(&system()), is_unlimited);
+        assert_eq!(crashes_twice(&ActorSystem::new(system())), is_unlimited);
+    }
+}
+
+#[test]
 fn two_phase_commit_blocks_in_an_infinite_run_after_the_coordinator_crashes() {
     let report = check("2pc", "actor-blocking", "");
     assert_eq!(report.outcome(), Outcome::AsExpected);

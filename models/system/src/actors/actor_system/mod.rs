@@ -160,7 +160,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 }
             }
             Action::Crash(id, lost) => {
-                Environment::count(&mut history.crashes);
+                if system.tables.counts_crashes {
+                    Environment::count(&mut history.crashes);
+                }
                 lost.iter()
                     .for_each(|lost| network::lose(&mut next.network, Sent(*lost)));
                 let disk = next.actor_storages[id.index()].as_deref();
