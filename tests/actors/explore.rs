@@ -84,8 +84,13 @@ fn an_example_is_shown_while_the_search_goes_on() {
 
 #[test]
 fn the_progress_names_the_round_or_the_phase() {
-    for (flag, phase) in [("--rounds", "round "), ("--servers 3", "after stabilisation")] {
-        let mut server = start(&format!("explore raft --terms 9 {flag} --address 127.0.0.1:0"));
+    for (flag, phase) in [
+        ("--rounds", "round "),
+        ("--servers 3", "after stabilisation"),
+    ] {
+        let mut server = start(&format!(
+            "explore raft --terms 9 {flag} --address 127.0.0.1:0"
+        ));
         let host = server.announced_host();
         loop {
             let status: Value = serde_json::from_str(&http::get(&host, "/.status")).unwrap();

@@ -118,7 +118,7 @@ pub struct Parameters {
     pub environment: Environment,
 }
 
-/// The parameters that [`Parameters`] cannot gain.
+/// Further parameters. Adding them to the public [`Parameters`] would break compatibility.
 #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Added {
     #[serde(flatten)]

@@ -204,7 +204,7 @@ impl<M: Checkable> Check<M> {
             Search::Full => return None,
             _ if self.is_timed_from_start() => return None,
             _ if self.representative.is_some() || self.choices.flags.depth.is_some() => Err(
-                Declined("it has neither symmetry nor a depth bound".to_owned()),
+                Declined("it supports neither symmetry nor a depth bound".to_owned()),
             ),
             _ => reduce(&self.model, parts, &self.scopes, (settings, early)),
         };

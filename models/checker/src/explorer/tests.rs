@@ -129,6 +129,21 @@ fn stateright_encodes_a_path_as_the_address_of_a_run_does() {
 }
 
 #[test]
+fn the_graph_follows_a_step_that_changes_nothing() {
+    let claimed = Claimed {
+        model: Counter,
+        properties: claims().into(),
+        fairness: Vec::new(),
+    };
+    let exhibit = Exhibit::new(claimed, crate::reports::shown::AsTree);
+    let numbers = "1/0/1000000".parse().unwrap();
+    let run = trail::Trail::default()
+        .follow(&exhibit, &numbers, 0)
+        .unwrap();
+    assert!(run.steps.len() == 2 && run.steps[0].1 == run.steps[1].1);
+}
+
+#[test]
 fn a_port_in_use_is_an_error_that_names_it_and_port_0_is_a_free_one() {
     let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = taken.local_addr().expect("its address").to_string();

@@ -4,7 +4,7 @@
 use std::sync::Mutex;
 
 use crate::properties::Run;
-use crate::reports::address::{NoSuchRun, RunNumbers};
+use crate::reports::address::{NoSuchRun, RunNumbers, decode_step};
 use crate::reports::exhibit::Exhibit;
 use crate::search::distinct::lock;
 use crate::search::erased::ErasedModel;
@@ -39,7 +39,7 @@ impl Trail {
             if known.actions.get(step) != Some(&number) {
                 known.actions.truncate(step);
                 run.steps.truncate(step);
-                let taken = exhibit.successors(run.last()).nth(number);
+                let taken = decode_step(&exhibit.claimed.model, run.last(), number);
                 run.steps
                     .push(taken.ok_or(NoSuchRun::Step(step + 1, number))?);
                 known.actions.push(number);

@@ -85,11 +85,8 @@ impl RunNumbers {
         }
         let mut run = Run::<M>::of(initials.swap_remove(self.initial));
         for (step, &wanted) in (1..).zip(&self.actions) {
-            let action = addressed(model, run.last()).find(|(_, number)| *number == wanted);
-            let (action, _) = action.ok_or(NoSuchRun::Step(step, wanted))?;
-            let next = model.next_state(run.last(), action.clone());
-            let next = next.unwrap_or_else(|| run.last().clone());
-            run.steps.push((action, next));
+            let taken = decode_step(model, run.last(), wanted);
+            run.steps.push(taken.ok_or(NoSuchRun::Step(step, wanted))?);
         }
         run.cycle = self.cycle;
         let closes = |begins: usize| {
@@ -186,6 +183,20 @@ pub(crate) enum Leads {
 /// A stuttering step is encoded as this offset plus its index among all actions of the state. Any
 /// other step is encoded as its index among the actions that change the state.
 const STUTTERING: usize = 1_000_000;
+
+/// Returns the action that `number` encodes in `state`, and the state after that action.
+pub(crate) fn decode_step<M>(
+    model: &M,
+    state: &M::State,
+    number: usize,
+) -> Option<(M::Action, M::State)>
+where
+    M: Model<State: Clone, Action: Clone>,
+{
+    let (action, _) = addressed(model, state).find(|it| it.1 == number)?;
+    let next = model.next_state(state, action.clone());
+    Some((action, next.unwrap_or_else(|| state.clone())))
+}
 
 /// Pairs each action of `state` with the number that encodes it in a URL. Omits actions that panic.
 fn addressed<M>(model: &M, state: &M::State) -> impl Iterator<Item = (M::Action, usize)>

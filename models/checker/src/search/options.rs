@@ -26,7 +26,7 @@ pub struct Options<'a> {
     /// Replaces the search by random walks, for a model that is too large. The functions of
     /// [`check`](crate::check) use this option, but [`explore`](crate::explore()) ignores it.
     pub walks: Option<Walks>,
-    /// Called periodically from another thread.
+    /// Called periodically, on any thread.
     pub progress: Option<&'a (dyn Fn(&Progress) + Sync)>,
 }
 

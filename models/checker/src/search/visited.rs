@@ -407,7 +407,7 @@ impl Visitor<'_> {
 
 /// A concurrent hash table of visited states, keyed by fingerprints of type `F`.
 struct Table<F: Stored> {
-    /// Locked for writing only while a shard grows.
+    /// Locked for writing only while a shard grows or is packed.
     shards: RwLock<Vec<Shard<F>>>,
     bytes: AtomicUsize,
     bytes_peak: AtomicUsize,
