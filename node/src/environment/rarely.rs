@@ -51,7 +51,9 @@ impl<F: Future> Future for Rarely<F> {
             self.task.clone_from(context.waker());
             lock(&self.signal.task).clone_from(context.waker());
         }
-        if !self.signal.is_raised.swap(false, Ordering::SeqCst) {
+        // The flag is usually clear, and a load is much cheaper than a swap.
+        let is_raised = &self.signal.is_raised;
+        if !(is_raised.load(Ordering::SeqCst) && is_raised.swap(false, Ordering::SeqCst)) {
             return Poll::Pending;
         }
         let own = Waker::from(Arc::clone(&self.signal));

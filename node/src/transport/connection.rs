@@ -304,7 +304,7 @@ impl Receiver {
         if self.has_ended().await? {
             return Ok(None);
         }
-        Ok(match self.stream.read_u32_le().await? {
+        Ok(match self.prefix().await? {
             CONTROL if has_controls => self.next().await?.map(Frame::Control),
             length => {
                 let length = self.checked(length)?;
@@ -314,6 +314,12 @@ impl Receiver {
     }
 
     async fn body(&mut self, length: usize, on_progress: &OnProgress<'_>) -> Result<&[u8], Error> {
+        // Most frames arrive whole, and copying them is cheaper than reading them asynchronously.
+        if let Some(body) = self.stream.buffer().get(..length) {
+            body.clone_into(&mut self.frame);
+            self.stream.consume(length);
+            return Ok(&self.frame);
+        }
         read_body(
             &mut self.stream,
             &mut self.frame,
@@ -341,8 +347,17 @@ impl Receiver {
         if self.has_ended().await? {
             return Ok(None);
         }
-        let length = self.stream.read_u32_le().await?;
+        let length = self.prefix().await?;
         self.checked(length).map(Some)
+    }
+
+    /// Reads the first four bytes of a frame: its length, or [`CONTROL`].
+    async fn prefix(&mut self) -> io::Result<u32> {
+        let Some(&bytes) = self.stream.buffer().first_chunk() else {
+            return self.stream.read_u32_le().await;
+        };
+        self.stream.consume(size_of::<u32>());
+        Ok(u32::from_le_bytes(bytes))
     }
 
     fn checked(&self, length: u32) -> Result<usize, Error> {
