@@ -2,14 +2,12 @@
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// A mutant that the default setup cannot detect. The default setup is the mutant's own instance
-/// with an atomic disk.
+/// A mutant that an `ActorModel` with an atomic disk cannot detect in the mutant's usual instance.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// The mutant must be checked in another instance, for one of three reasons. Its own instance
-    /// may be unbounded or too large. Or that instance may detect the bug only when it verifies
-    /// that discarding obsolete messages is sound.
+    /// The mutant is checked in `instance` instead. Its usual instance is unbounded, is too large,
+    /// or detects the bug only through the soundness check for discarding obsolete messages.
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -1,4 +1,4 @@
-//! Offers each model of `cargo actors` as an instance of its protocol.
+//! Makes the models of `cargo actors` available as named instances in `cargo models`.
 
 use quorate_actors::catalogue::{INSTANCE, Model};
 use quorate_checker::entry::{FixedInstance, InstanceSummary};
@@ -10,7 +10,7 @@ use crate::presentation::Bounds;
 /// The value of the parameter `framework` in the reports of these instances.
 const FRAMEWORK: &str = "actors";
 
-/// Wraps the `cargo actors` model of `family` as an instance. `None` if there is no such model.
+/// Returns the `cargo actors` model of the protocol `family`, if any, as a named instance.
 pub(crate) fn instance(family: &'static str) -> Option<FixedInstance> {
     let (model, flags) = Model::instances()
         .into_iter()

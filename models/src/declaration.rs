@@ -55,8 +55,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// Replacements for `COMBINATIONS` and `SWARM` in the released API. That API lacks the flags of
-    /// `Added`, so these texts must not use them.
+    /// The public library API uses these two constants instead of `COMBINATIONS` and `SWARM`. They
+    /// must not mention the flags of `Added`, which that API lacks.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// The mutants that need a special setup to be detected with `--framework actor-model`. `None`
@@ -86,7 +86,7 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     fn free_play(about: &About, parameters: &Value) -> FreePlay;
 }
 
-/// A model of the catalogue, with all its parameters.
+/// Implements `Family` for `D`, with both `D::Parameters` and `D::Added`.
 pub(crate) struct Declared<D>(PhantomData<D>);
 
 impl<D: Declaration> Declared<D> {

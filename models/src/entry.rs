@@ -21,7 +21,7 @@ pub fn summaries<R: Copy, P: Protocol>(
 ///
 /// # Errors
 ///
-/// Never returns an error, because both frameworks support every mutant.
+/// Never returns an error, because each `Framework` supports every mutant.
 pub fn mutant<R: Copy, P: Protocol>(
     name: &str,
     mutants: &'static [Mutant<R, P>],

@@ -48,8 +48,8 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the released API offers. It omits those that set an added parameter or
-    /// select a reduced search.
+    /// The instances that the public library API offers. These exclude instances that set a
+    /// parameter of `A` or use a reduced search instead of the full one.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());
@@ -63,7 +63,7 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         self.released.get_or_init(select).clone()
     }
 
-    /// Whether the named instance exists but is unavailable through the released API.
+    /// Whether the named instance is in `all` but not in `released`.
     pub fn is_unreleased(&self, name: &str) -> bool {
         self.all().iter().any(|it| it.name == name)
             && self.released().iter().all(|it| it.name != name)

@@ -1,12 +1,12 @@
 //! Models slow links, on which a process receives keep-alives while a long message is arriving.
 //!
 //! The model sends each keep-alive as a separate message. A keep-alive may therefore be delayed or
-//! duplicated. It may also arrive without the long message, which really happens at a follower
-//! whose disk is nearly full.
+//! duplicated. It may also arrive without the long message. In a real cluster, that happens when a
+//! follower's disk is nearly full.
 
 use quorate::protocol::{Effect, Protocol};
 
-/// Inserts a keep-alive before each sent message for which `keep_alive` returns one.
+/// Before each `Send` of a message, inserts a `Send` of `keep_alive(message)` if that is `Some`.
 pub(crate) fn announce<P: Protocol>(
     effects: Vec<Effect<P>>,
     keep_alive: fn(&P::Message) -> Option<P::Message>,

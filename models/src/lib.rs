@@ -22,10 +22,10 @@
 //! | [`atomic_commit`] | the application and properties that the commit protocols share |
 //! | [`ledger`] | sharded accounts on a commit protocol |
 //! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |
-//! | [`replication`] | replicated objects, and the atlas of their guarantees |
+//! | [`replication`] | replicated objects, and a table of their consistency guarantees |
 //! | [`sketches`] | three protocols exactly as a textbook presents them |
 //! | [`museum`] | bugs of public Raft and Paxos implementations, reproduced as mutants |
-//! | [`prove`], [`refinement`] | proofs of the abstract protocols, and their tie to the code |
+//! | [`prove`], [`refinement`] | proofs of the abstract protocols, and refinement checks |
 //! | [`catalogue`], [`mod@entry`], [`mutant`] | the list of models for the command line |
 //!
 //! The crate [`quorate_actors`] has four smaller models, which are easier to read. The environment

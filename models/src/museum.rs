@@ -98,7 +98,7 @@ impl Exhibit {
     }
 }
 
-/// All exhibits.
+/// All reproduced bugs.
 pub const EXHIBITS: &[Exhibit] = &{
     use Found::{Reading, Test, Unsaid, Use};
     use Harm::{Liveness, Safety};
@@ -428,7 +428,7 @@ pub const EXHIBITS: &[Exhibit] = &{
     ]
 };
 
-/// An exhibit with the checker's report, for JSON.
+/// One bug's entry in the JSON output.
 #[derive(Debug, Serialize)]
 struct Row {
     #[serde(flatten)]
@@ -449,7 +449,7 @@ impl Exhibit {
         model(self.model)?.check_mutant(self.mutant, &Options::default())
     }
 
-    /// The exhibit's row of the Markdown table, from the checker's report.
+    /// Formats this bug and the checker's `report` as a row of the Markdown table.
     pub fn row(&self, report: &MutantReport) -> String {
         let seen = self.seen.iter().map(|(repository, number)| {
             let name = short_name(repository, *number);
@@ -469,7 +469,6 @@ impl Exhibit {
         )
     }
 
-    /// The exhibit's line in the terminal.
     fn line(&self, report: &MutantReport) -> String {
         let result = match report.found {
             true => "detected",
@@ -489,7 +488,7 @@ fn line([mutant, harm, result, steps, seen]: [&str; 5]) -> String {
     format!("{mutant:<30}  {harm:<8}  {result:<8}  {steps:>5}  {seen}")
 }
 
-/// A report's name without the repository's owner, such as `etcd#7331`.
+/// Formats an issue reference without the repository's owner, such as `etcd#7331`.
 fn short_name(repository: &str, number: u32) -> String {
     let name = repository.rsplit('/').next().unwrap_or(repository);
     format!("{name}#{number}")

@@ -1,4 +1,4 @@
-//! The command `refinement` compares how early mutants are detected with and without refinement.
+//! The command `refinement` measures whether checking refinement detects mutants sooner.
 
 use std::sync::atomic::AtomicUsize;
 
@@ -91,7 +91,7 @@ pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     entry.mutants().into_iter().filter_map(case).collect()
 }
 
-/// The result of a breadth-first search for a mutant.
+/// The result of a breadth-first search for a violation that a mutant causes.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Detection {
@@ -103,7 +103,7 @@ pub struct Detection {
 }
 
 impl Detection {
-    /// Searches for a violation of the mutant's property, or of the refinement if `by_refinement`.
+    /// Searches for a violation of `mutant.breaks`, or of `REFINES` if `by_refinement` is set.
     ///
     /// # Errors
     ///

@@ -59,7 +59,7 @@ impl Specification for Register {
     }
 }
 
-/// The operations of a register's clients. Each client has a number and is sequential.
+/// The operations of a register's clients. Each client has at most one pending operation.
 #[derive(Clone, Eq, Hash, PartialEq, Permute)]
 #[permute(no_ids)]
 pub struct History {
@@ -119,8 +119,8 @@ impl History {
         holds.expect("a history of a model is small")
     }
 
-    /// Finds the operation to blame for a violation, and returns its index. Picks the latest
-    /// response whose removal makes the history linearizable.
+    /// The index of the last-completed operation whose response, if removed, would make the history
+    /// linearizable. `None` if the history is already linearizable.
     fn culprit(&self) -> Option<usize> {
         let all = self.operations.operations();
         let latest = (0..all.len()).sorted_by_key(|at| all[*at].returned).rev();

@@ -1,5 +1,5 @@
-//! Implements [`Family`] on each public entry type, using only the parameters of the released API.
-//! This exists for backward compatibility, so new models need not be added.
+//! Implements [`Family`] for public types such as `RegistersEntry`, for backward compatibility.
+//! Only the parameters of the released API are exposed. New models need not be listed here.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

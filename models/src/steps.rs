@@ -1,5 +1,5 @@
-//! Accessors for a step's input, messages and outputs. Models use them to detect whether a step
-//! exercises a feature in their `features.txt`.
+//! Accessors for a step's input, messages and outputs. Models use them to measure coverage of the
+//! protocol features that `features.txt` lists.
 
 use quorate::protocol::Protocol;
 

@@ -4,9 +4,9 @@
 //!
 //! * **Disks are atomic.** A step's records are durable before its messages leave, and no crash
 //!   falls between them. A crash loses all other state.
-//! * **Process `i` is actor `i`.** The next id belongs to the client, which is no actor.
+//! * **Process `i` is actor `i`.** The next id belongs to the client, which is not an actor.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
-//! * **Timers have the nodes' ranges**, from [`quorate::timing`]. No load stretches them.
+//! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
@@ -28,7 +28,7 @@ pub(crate) mod slow_disk;
 pub use code::Code;
 use code::{Bug, Stepped};
 
-/// A message of a model, which carries the protocol's own types.
+/// A message in the actor model: a protocol message, a client request or an output.
 #[derive(Clone, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Message<M, R, O> {
@@ -53,7 +53,7 @@ pub struct Node<P: Protocol> {
     me: ProcessId,
     admits: fn(&P::State, &P::Request) -> bool,
     timeouts: Arc<dyn Settings<P>>,
-    /// The planted bug, which has no effect unless the user selects a mutant.
+    /// The injected bug, which has no effect unless the user selects a mutant.
     bug: Bug<P>,
 }
 
@@ -213,7 +213,7 @@ impl<P: Protocol + Clone> Node<P> {
 }
 
 impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
-    /// Plants the part of a bug that is outside the [rules](Self::rules).
+    /// Injects the mutant's bug into `nodes`. Changes to the [rules](Self::rules) apply separately.
     pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
         nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
         nodes
@@ -269,7 +269,7 @@ struct Commands<'a, P: Protocol + Clone> {
 }
 
 impl<P: Protocol + Clone> Commands<'_, P> {
-    /// Computes the timers' ranges, which depend on the state after the step.
+    /// Computes each timer's range of durations, which depends on the state after the step.
     fn finish(self, state: P::State) -> Stepped<P> {
         let timers = self.timers.iter().map(|(it, is_set)| {
             (
@@ -306,7 +306,7 @@ impl<P: Protocol + Clone> Outside<P> for Commands<'_, P> {
     }
 }
 
-/// Shows only the protocol's own value.
+/// Omits the variant's name.
 impl<M: Debug, R: Debug, O: Debug> Debug for Message<M, R, O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

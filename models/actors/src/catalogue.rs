@@ -19,7 +19,7 @@ use crate::settings::LogSettings;
 use crate::spawn::Cluster;
 use crate::{multi_paxos, paxos, raft, sizes, two_phase_commit};
 
-/// The name of these models among the instances of `cargo models`.
+/// The instance name under which `cargo models` lists these models.
 pub const INSTANCE: &str = "actors";
 
 /// A model with its size.
@@ -57,7 +57,7 @@ pub struct Names {
     pub heading: &'static str,
 }
 
-/// The sample that `cargo actors` takes of a model.
+/// A latency check that `cargo actors` performs on random runs of a model.
 #[derive(Debug)]
 pub struct SampledLine {
     /// The flags that select the size of the sampled model.
@@ -66,7 +66,7 @@ pub struct SampledLine {
     pub within: Duration,
     /// A planted bug that misses the time limit. Its `breaks` field names the sampled property.
     pub mutant: MutantSummary,
-    /// The ways in which runs begin. An empty list selects every applicable `Beginning`.
+    /// The starting conditions of the runs. An empty list selects all that apply to the model.
     from: Vec<Beginning>,
 }
 
@@ -135,8 +135,8 @@ impl Model {
         ]
     }
 
-    /// The models as instances of `cargo models`, each with the flags that select its size. Other
-    /// instances of `cargo models` cover Multi-Paxos with three ballots, and Raft's safety after
+    /// The models that `cargo models` checks, each with its flags. The flags omit two cases that
+    /// its other instances cover: Multi-Paxos with 3 ballots, and Raft's safety after
     /// stabilisation.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
@@ -184,7 +184,7 @@ impl Model {
             .collect()
     }
 
-    /// The name of each planted bug, with the flags of its size.
+    /// The name of each mutant, with the flags for a model size that exposes its bug.
     pub fn mutant_sizes(&self) -> Vec<(&'static str, &'static str)> {
         fn of<P: Protocol, R: ?Sized>(all: &[Mutant<P, R>]) -> Vec<(&'static str, &'static str)> {
             all.iter().map(|it| (it.name, it.size)).collect()
@@ -367,7 +367,7 @@ impl Model {
         })
     }
 
-    /// The sample that `cargo actors` takes of this model.
+    /// The latency check that `cargo actors` performs on random runs of this model.
     pub fn sampled_line(&self) -> SampledLine {
         fn line<P: Protocol, R: ?Sized>(
             model: &Model,
@@ -375,7 +375,7 @@ impl Model {
             within: u64,
         ) -> SampledLine {
             SampledLine {
-                // Few random walks leave a transaction open.
+                // Start 2PC in its initial state: few random walks leave its transaction open.
                 from: Vec::from_iter(
                     matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
                 ),

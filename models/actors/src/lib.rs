@@ -5,7 +5,7 @@
 //! algorithm, and states its properties. [`adapter`] turns the code that Quorate's nodes run into a
 //! Stateright `Actor`.
 //!
-//! `cargo actors` checks all four. A program can check one, also with Stateright's own search:
+//! `cargo actors` checks all four. This example checks Paxos with Stateright, then with Quorate:
 //!
 //! ```
 //! use quorate_actors::{mutants::Code, paxos};
@@ -54,5 +54,5 @@ mod sizes;
 pub mod spawn;
 pub mod two_phase_commit;
 
-/// A model of the protocol `P` with its properties and bounds. `H` is its history.
+/// A model of the protocol `P` with its properties and bounds. `H` is Stateright's history type.
 pub type Check<P, H> = ModelCheck<PartialSynchrony<adapter::Node<P>, (), H>>;

@@ -53,7 +53,7 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // The in-flight window is minimal, so a leader that never frees it blocks the next command.
+    // The flow-control window is minimal, so that a leak in it blocks the next command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
@@ -89,7 +89,7 @@ pub fn check(size: Size, code: Code<MultiPaxos, dyn Rules>) -> Check<MultiPaxos,
         .actor_names(names)
         .invariant("one value in each slot", |it| it.history(agreement))
         .invariant("only proposed values", |it| it.history(validity))
-        // Witnesses show that the bounds leave room for the interesting runs.
+        // These reachability properties show that the bounds allow the interesting runs.
         .witness("all servers apply all commands", |it| {
             it.all_actors(move |own| own.applied.machine.0.len() == usize::from(size.commands))
         });
@@ -181,9 +181,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot that the bound limits. A new pre-candidate counts as being in its next ballot,
-/// because a bound may disable the timeout that starts a campaign, but not the delivery of a
-/// pre-vote.
+/// The ballot to compare with `--ballots`. For a new pre-candidate, this is its next ballot,
+/// because a bound may disable an election timeout but not the delivery of a pre-vote.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.
@@ -210,7 +209,7 @@ fn validity(history: &History) -> bool {
     chosen(history).all(|(_, entry)| history.contains(&(SUBMITTED, entry.clone())))
 }
 
-/// Phase 1 has given a leader votes for slots that it has not committed yet.
+/// Whether `server` is a leader with uncommitted slots that it recovered in phase 1.
 fn has_adopted(server: &Server) -> bool {
     matches!(&server.role, Role::Leader(own) if own.recovered > server.commit)
 }
@@ -275,7 +274,7 @@ pub struct Size {
 /// Adds hints that speed up the search. The checker verifies them, so none can cause a wrong pass.
 fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos, History> {
     let check = check
-        // A server ignores these responses from now on, so the search can forget them.
+        // The search can drop obsolete responses, because the server will always ignore them.
         .spent(|server, message| {
             use paxos::Message::{Accepted, Missing, Promise, Rejected};
             let is_candidate = matches!(server.role, Role::Candidate(_));
@@ -289,7 +288,7 @@ fn with_hints(check: Check<MultiPaxos, History>, size: Size) -> Check<MultiPaxos
             };
             ballot < server.promised || ballot == server.promised && !is_awaited
         })
-        // Later ballots observe only the votes and what is committed.
+        // Only a server's log and commit index affect later ballots.
         .rounds(
             |server| server.promised,
             |server| (server.log.clone(), server.commit),

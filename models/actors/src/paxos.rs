@@ -52,7 +52,7 @@ pub fn model(size: Size, code: Code<Paxos, dyn Rules>) -> ActorModel<Node<Paxos>
     let protocol = Paxos::with_rules(size.proposers.into(), LEARNERS, quorums, code.rules)
         .expect("there is a proposer");
     let requests = protocol.proposers().zip(('A'..).map(Request::Propose));
-    // A proposer ignores or refuses a repeated request by itself.
+    // Admit every request, because a proposer ignores or refuses duplicates itself.
     let admits = |_: &_, _: &_| true;
     let nodes = code.planted(Node::all(&protocol, admits, size.settings.timeouts()));
     let network = Network::new_unordered_duplicating(envelopes(&nodes, requests));
@@ -76,7 +76,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
         .actor_names(names)
         .invariant("agreement", |it| it.history(agreement))
         .invariant("validity", |it| it.jointly(proposal, validity))
-        // Witnesses show that the bounds leave room for the interesting runs.
+        // These reachability checks show that the bounds do not exclude the interesting runs.
         .witness("A is chosen", |it| {
             it.history(|chosen| chosen.contains(&'A'))
         });
@@ -90,7 +90,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             });
     }
 
-    // This is not a *leads to*, because a proposer's value can be lost if the proposer stays down.
+    // `leads_to` would be too strong, because a value can be lost if its proposer stays down.
     let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
         !is_proposed(running) || is_decided(running)
     });
@@ -160,8 +160,8 @@ fn proposal(state: &State<char>) -> Option<char> {
 
 // Safety (§2.1)
 
-/// Only a single value is ever chosen. Votes stay in the network and the learner may restart, so
-/// some run reports each value that a majority has accepted.
+/// At most one value is chosen. Checking reported values suffices: votes stay in the network and
+/// the learner may restart, so some run reports each value that a majority accepts.
 fn agreement(chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
@@ -183,8 +183,8 @@ fn has_adopted(state: &State<char>) -> bool {
 
 // Liveness (§2.4)
 
-/// The deadline lets each rival win one more round, and a proposer back off once in every round. It
-/// adds one resend period for a lost message, and one for the learner's inquiry.
+/// Allows one back-off per round, for `size.ballots` rounds plus one more for each proposer. Adds
+/// two resend periods: one for a lost message, and one for the learner's inquiry.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);

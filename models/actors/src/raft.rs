@@ -51,7 +51,7 @@ type Log = raft::Log<u8>;
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // The in-flight window is minimal, so a leader that never frees it blocks the next command.
+    // Keep the in-flight window minimal, so that a leader that leaks window slots visibly stalls.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: if size.single_entries {
@@ -147,7 +147,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
 pub struct History {
     leaders: BTreeSet<(Term, Id)>,
-    /// The index and the term of each committed entry, with the first term that committed it.
+    /// Maps each committed entry's (index, term) to the lowest term in which a server committed it.
     committed: BTreeMap<(Index, Term), Term>,
 }
 
@@ -164,7 +164,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
             first,
             last,
         } => {
-            // `by` is the server's term, and `term` is that of the entries.
+            // A server in term `by` has committed entries that were created in `term`.
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
                 *earliest = by.min(*earliest);
@@ -175,7 +175,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     Some(next)
 }
 
-/// The model passes a command only to a leader whose log lacks it. This keeps the logs finite.
+/// Lets a command reach only a leader that has not logged it yet. This keeps the logs finite.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
     let mut entries = server.log.entries().map(|(_, entry)| entry);
     let is_logged = entries
@@ -196,7 +196,7 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that the bound limits. A pre-candidate counts as being in its next term, because a
+/// The term to compare with `--terms`. A pre-candidate counts as being in its next term, because a
 /// bound may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
 fn target_term(server: &Server) -> Term {
     match server.role {
@@ -250,7 +250,7 @@ fn has_conflict(log: &Log, history: &History) -> bool {
     (history.committed.keys()).any(|(index, term)| log.term(*index).is_some_and(|own| own != *term))
 }
 
-// The parts of a server that these properties read
+// Projections of a server's state for the safety properties
 
 fn log(server: &Server) -> Log {
     server.log.clone()
@@ -266,9 +266,9 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// The server with the best log may lose one election to a higher term, and voting for another
-/// candidate may delay its own campaign. With `--deployed`, an old leader first takes four timeouts
-/// to step down, and each failed election doubles the timeouts.
+/// The time limit for liveness. It allows the most up-to-date server to lose one election to a
+/// higher term, and to delay its campaign by voting for a rival. With `--deployed`, an old leader
+/// first takes four timeouts to step down, and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
@@ -281,8 +281,8 @@ fn deadline(size: Size) -> Duration {
     stepping_down + longest * size.servers.max(3).into()
 }
 
-/// Whether a leader exists, and every running server is in the leader's term and has committed the
-/// leader's log. The log may have no command, because the network may lose every request.
+/// True if there is a leader whose term and fully committed log all running servers share. The log
+/// need not contain a command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;
@@ -356,7 +356,7 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
                 _ => false,
             }
         })
-        // Later terms observe only the logs and what is committed.
+        // For `--rounds`: only the logs and the commits of one term can affect later terms.
         .rounds(|server| server.term, |server| (log(server), server.commit))
         .history_key(|history| history.committed.clone());
     if size.rounds {

@@ -1,4 +1,4 @@
-//! Samples the models with the links and the disks of real nodes.
+//! Samples random runs of the models, with FIFO links and disk latency as in a deployment.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -24,7 +24,7 @@ pub fn has_leader<P: Protocol + Clone + 'static>(
     .tolerating((servers - 1) / 2, 0..servers)
 }
 
-/// Samples a model on links that deliver messages in order, as the nodes' connections do.
+/// Samples runs on FIFO links, which real nodes use. `sync` is the latency of a disk sync.
 pub fn sample<P, H>(
     mut check: Check<P, H>,
     settings: &Sampling,

@@ -8,7 +8,7 @@ use quorate::replicated_log::Timer;
 use quorate::timing::{CommitTimeouts, Durations, LogTimeouts, PaxosTimeouts, Timeouts};
 use serde::Serialize;
 
-/// The interval at which a client repeats a command after stabilisation.
+/// The interval at which a client retries a command once the network is stable.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
 
 /// Limits a message to 256 log entries, which count as 8 bytes each. The JSON of such a message
@@ -54,7 +54,7 @@ impl LogSettings {
         }
     }
 
-    /// The checker's tick: 1 ms, or 0.5 ms if 1.5 election timeouts are not whole milliseconds.
+    /// The checker's tick: 1 ms, or 0.5 ms if needed to represent 1.5 times the election timeout.
     pub fn resolution(self) -> Duration {
         milliseconds(1) / (1 + self.election_milliseconds % 2)
     }

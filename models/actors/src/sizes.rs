@@ -1,4 +1,4 @@
-//! The sizes that `cargo actors` checks beyond the default ones, as flags. Each detects a planted
+//! Flags for the additional model sizes that `cargo actors` checks. Each size detects an injected
 //! bug that the default size misses.
 
 pub const THREE_PROPOSERS: &str = "--proposers=3";

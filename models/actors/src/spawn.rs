@@ -63,7 +63,7 @@ impl Cluster {
             )
         });
         let actors = actors.collect_vec();
-        // Requests go to the highest id first, so participants have their work before the commit.
+        // Sort by descending id, so that two-phase commit's coordinator gets its requests last.
         let requests = model.init_network.iter_deliverable();
         let requests = requests.sorted_by_key(|it| (std::cmp::Reverse(it.dst), it.msg));
         let json = |message| serde_json::to_string(message).expect("messages are plain data");
@@ -129,7 +129,7 @@ fn restored<P: Protocol>(bytes: &[u8]) -> serde_json::Result<P::Durable> {
     Ok(disk)
 }
 
-/// Binds `address` and validates its file of records. Stateright itself would skip a process whose
+/// Binds `address` and validates its storage file. Stateright itself would skip a process whose
 /// address is in use, and would ignore a damaged file.
 fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     if address.port() == 0 || address.ip().is_unspecified() {
@@ -147,7 +147,7 @@ fn claim<P: Protocol>(address: &SocketAddrV4) -> Result<UdpSocket, String> {
     }
 }
 
-/// A [`Node`] that has socket addresses as ids.
+/// Wraps a [`Node`], and translates between its process ids and socket addresses.
 struct Addressed<P: Protocol> {
     node: Node<P>,
     me: Id,
@@ -155,7 +155,7 @@ struct Addressed<P: Protocol> {
     ids: Vec<Id>,
 }
 
-/// The senders of the latest requests. They receive the process's outputs.
+/// The clients that recently sent a request. The process sends its outputs to all of them.
 #[derive(Clone, Debug, Default, Hash, PartialEq)]
 struct Clients {
     ids: Vec<Id>,
@@ -174,7 +174,6 @@ impl Clients {
 }
 
 impl<P: Protocol + Clone> Addressed<P> {
-    /// Lets the node handle an input, and translates its commands.
     fn step(
         &self,
         (state, clients): &mut (P::State, Clients),

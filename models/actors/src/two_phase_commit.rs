@@ -79,8 +79,8 @@ pub fn model(
 pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhaseCommit, History> {
     let model = model(size, code);
     let (names, timeouts) = (names(&model.actors), size.settings.timeouts());
-    // The coordinator waits for the work and for the votes. A lost decision then adds one resend
-    // period.
+    // The coordinator may wait one `timeouts.deadline` for the commit request and another for the
+    // votes. A lost decision then adds one resend period.
     let deadline = 2 * timeouts.deadline + timeouts.resend;
     let mut check = ModelCheck::new(model)
         .stop_early(true)
@@ -90,7 +90,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         .invariant("validity", |it| {
             it.history(move |history| validity(size, history))
         })
-        // Witnesses show that the bounds leave room for the interesting runs.
+        // These reachability checks show that the bounds allow the interesting runs.
         .witness("all commit", |it| {
             it.history(move |history| {
                 let processes = 1 + usize::from(size.participants);
@@ -102,7 +102,7 @@ pub fn check(size: Size, code: Code<TwoPhaseCommit, dyn Rules>) -> Check<TwoPhas
         })
         .partial_synchrony()
         .with_durations()
-        // The coordinator counts its starts in its epoch.
+        // Each restart increments the coordinator's epoch, so this limits its restarts.
         .bound(move |state| match state {
             State::Coordinator(it) => it.epoch <= TRANSACTION.epoch + u64::from(size.restarts),
             State::Participant(_) => true,
@@ -169,8 +169,8 @@ fn admits(state: &State, request: &Request) -> bool {
     }
 }
 
-// Safety (Bernstein, Hadzilacos and Goodman, 1987, §7.3). AC4, that all commit if nothing fails,
-// needs accurate timeouts from the start, so `cargo models` checks it.
+// Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
+// AC4 (all commit if nothing fails) needs always-accurate timeouts, and is left to `cargo models`.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {
@@ -194,7 +194,7 @@ fn all_voted_yes(size: Size, history: &History) -> bool {
 
 // Liveness
 
-/// No prepared participant is still waiting for the decision. This is AC5 for those that voted Yes.
+/// No prepared participant still awaits the decision: AC5 (termination) for those that voted Yes.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {
@@ -231,7 +231,7 @@ pub struct Size {
     pub settings: CommitSettings,
 }
 
-/// Adds symmetry to speed up the search. The checker verifies it, so it cannot cause a wrong pass.
+/// Declares symmetry to speed up the search. The checker verifies that the symmetry is sound.
 fn with_hints(check: Check<TwoPhaseCommit, History>, size: Size) -> Check<TwoPhaseCommit, History> {
     check.interchangeable_by(1..=usize::from(size.participants), |it| {
         renamed(it).history(|history, to| History {

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use std::hash::BuildHasher;
 
-/// The maximum number of values in the collections of one event. Each takes at least 32 bytes.
+/// The limit on the total number of collection elements in one event. An element takes 32+ bytes.
 pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 
 /// Counts the values of one event while it is parsed.
@@ -20,8 +20,8 @@ pub(crate) struct Quota(usize);
 impl Quota {
     /// Counts `element` against the limit, and returns it.
     ///
-    /// Maps and tagged values are stored as text, which every enclosing map or tag copies. They
-    /// therefore cost one extra unit per 64 bytes.
+    /// Every 64 bytes of a `Datum::Other` count as one more element, because each enclosing map or
+    /// EDN tag copies that text.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,
@@ -228,7 +228,7 @@ pub struct Data {
     /// the values.
     ids: HashTable<(DatumId, u32)>,
     hasher: DefaultHashBuilder,
-    /// Maps a set element's id to a second id that marks duplicates: see [`Self::repetition`].
+    /// Caches the results of [`Self::repetition`].
     repetitions: HashMap<DatumId, DatumId>,
     /// The values of `repetitions`, in ascending order.
     repetition_ids: Vec<DatumId>,

@@ -12,7 +12,7 @@ pub struct Event {
     pub process: Process,
     /// The kind of the event.
     pub kind: EventKind,
-    /// The operation's function, as the file names it.
+    /// The type of operation, such as a read or a write.
     pub function: Function,
     /// The key of the operation's object, or `nil` if there is only one object.
     pub key: Datum,
@@ -116,7 +116,7 @@ impl FromStr for EventKind {
 /// Defines `Function`, with each function's name in history files.
 macro_rules! functions {
     ($($name:literal => $function:ident,)*) => {
-        /// The function of an operation.
+        /// The type of an operation, such as a read or a write (`:f` in Jepsen).
         #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
         pub enum Function {
             $(#[doc = concat!("`", $name, "`")] $function,)*

@@ -34,7 +34,7 @@ const SNAPSHOTS: Snapshots = MultiRegister { initial: 0 };
 
 const NAMES: [&str; 2] = ["x", "y"];
 
-/// A step budget that suffices for small histories.
+/// The consistency checker's work limit, which suffices for small histories.
 const BUDGET: Budget = Budget { steps: 1_000_000 };
 
 /// For each pair of models, a smallest history that the first admits and the second does not.
@@ -80,7 +80,7 @@ impl Witnesses {
     }
 }
 
-/// The sizes up to which histories are enumerated, in operations.
+/// The maximum number of operations in each kind of enumerated history.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
     /// The limit for histories with real-time order.
@@ -159,7 +159,7 @@ fn seven() -> Vec<Call<Registers>> {
     calls.collect()
 }
 
-/// Builds a write or a read of `value`. `at` holds the session and the start and end moments.
+/// Builds a write or a read of `value`. `at` is `(session, invocation time, return time)`.
 fn access(at: (u32, u64, u64), object: u32, is_write: bool, value: u32) -> Call<Registers> {
     let (request, response) = match is_write {
         true => (RegisterRequest::Write(value), RegisterResponse::Written),
@@ -217,7 +217,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
             .collect();
         let left = size - shape.len();
         if left == 0 {
-            // No more operations begin, so all open operations end together.
+            // All operations have been invoked, so the pending ones return together.
             let whole = shape.iter().map(|(session, invoked, returned)| {
                 (*session, *invoked, returned.unwrap_or(phase))
             });
@@ -565,7 +565,6 @@ fn report(relations: &[Relation], witnesses: &Witnesses) {
 
 /// Draws the lattice as an SVG document, with stronger models above weaker models.
 pub fn svg() -> String {
-    // A model is placed one row below the lowest stronger model.
     fn row(model: Consistency) -> usize {
         let stronger = Consistency::ALL.into_iter();
         let stronger = stronger.filter(|other| other.weaker().contains(&model));

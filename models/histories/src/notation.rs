@@ -38,7 +38,7 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Request, String>;
 
-    /// Converts a result to a response.
+    /// Parses the `result` that the file records for `request`.
     ///
     /// # Errors
     ///
@@ -50,7 +50,7 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Response, String>;
 
-    /// The response of a compare-and-swap that found another value. `None` for any other request.
+    /// The failure response if `request` is a compare-and-swap, or `None` otherwise.
     fn refusal(&self, request: &Self::Request) -> Option<Self::Response>;
 
     /// Formats an operation for a report.
@@ -62,7 +62,6 @@ pub trait Notation: Specification + Sized {
     ) -> String;
 }
 
-/// The error for a function that the object does not have.
 fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
     Err(format!(
         "a {object} does not support the function {}",
@@ -180,7 +179,6 @@ impl Notation for Register<DatumId> {
     }
 }
 
-/// Converts a map's value to text. A number becomes its digits.
 fn text(datum: Datum) -> Option<String> {
     match datum {
         Datum::Nil => None,
@@ -201,8 +199,7 @@ impl Notation for Map {
         Ok(Self { absent })
     }
 
-    /// Some services return `""` for an absent key. Assumes that this one does if some read returns
-    /// `""` and no read returns nil.
+    /// Infers that absent keys read as `""` if some read returns `""` and no read returns nil.
     fn inferred(self, operations: &[Call<Self>]) -> Self {
         let mut values = operations.iter().filter_map(|call| match &call.response {
             Some(MapResponse::Value(value)) => Some(value),

@@ -19,7 +19,7 @@ fn printable(operations: &[ToldOperation]) -> Vec<ToldOperation> {
     printable.collect()
 }
 
-/// Where operations are in a picture, in columns of text.
+/// The positions of the operations in a picture, measured in characters.
 struct Layout<'a> {
     /// Processes in the order of their first operations.
     processes: Vec<&'a str>,

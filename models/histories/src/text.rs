@@ -22,7 +22,7 @@ pub(crate) fn escaped(text: &str) -> String {
     replace_unsafe(text, |character| character.escape_default().to_string())
 }
 
-/// Escapes the control characters that JSON allows inside strings.
+/// Escapes the unsafe characters that JSON serialisation leaves unescaped, as `\uXXXX`.
 pub(crate) fn escaped_json(line: &str) -> String {
     replace_unsafe(line, |character| format!("\\u{:04x}", u32::from(character)))
 }

@@ -1,4 +1,4 @@
-//! Finds a small model of a failed obligation, and confirms it with the evaluator.
+//! Finds a small counterexample to a proof obligation, and confirms it with the `Evaluator`.
 
 use std::fmt::{self, Display};
 

@@ -89,8 +89,8 @@ impl Evaluator {
     ///
     /// # Errors
     ///
-    /// If the action is not enabled, leaves `state` unchanged and returns the description of a
-    /// guard. This is the first guard that cannot hold together with the guards before it.
+    /// If the action is not enabled. The error describes the first guard that cannot hold together
+    /// with the guards before it. `state` is left unchanged.
     pub fn perform(
         &self,
         state: &mut State,
@@ -131,7 +131,7 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Formats `action` with its leading `arguments`. `element` names a value of a given sort.
+    /// Formats an action whose trailing arguments may be omitted. `element` formats one argument.
     pub fn describe(
         &self,
         action: &str,
@@ -223,7 +223,7 @@ impl Evaluator {
     }
 }
 
-/// A finite structure, and a value for each variable.
+/// An assignment of values to variables, for evaluating formulas in `state`.
 struct Valuation<'a> {
     specification: &'a Specification,
     state: &'a State,

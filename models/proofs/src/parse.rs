@@ -25,11 +25,10 @@ const DECLARATIONS: [&str; 9] = [
     "invariant",
 ];
 
-/// The meaning of a declared name.
 #[derive(Clone)]
 enum Declared<'a> {
     Relation(usize),
-    /// A variable of this sort.
+    /// Holds the index of the variable's sort.
     Variable(usize),
     /// A `define`: its parameters with their sorts, and the token position of its body. The parser
     /// expands each use by parsing the body again.
@@ -280,8 +279,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// Parses a property or an invariant conjunct. Its quoted sentence must be unique, because
-    /// counterexamples use that sentence to identify it.
+    /// Parses a property or an invariant conjunct. Its quoted description, `sentence`, must be
+    /// unique, because counterexamples use the description as a name.
     fn goal(&mut self) -> Parsed<Statement> {
         let goal = self.statement()?;
         let mut earlier = self.result.properties.iter().chain(&self.result.invariant);
@@ -291,7 +290,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Parses a sentence and a formula, and universally quantifies the formula's free variables.
+    /// Parses a quoted description and a formula. Free variables are universally quantified.
     fn statement(&mut self) -> Parsed<Statement> {
         let sentence = self.tokens.sentence()?.to_owned();
         let mut formula = self.formula()?;

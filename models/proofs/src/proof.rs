@@ -10,8 +10,8 @@ use crate::{
     Failure, Proof, Solver, SolverError, Specification, Warning, counterexample, reachability,
 };
 
-/// Like [`prove_with_warnings`], but fails if an action with updates has an unnecessary guard. All
-/// other warnings are discarded.
+/// Like [`prove_with_warnings`], but fails if an action that updates the state has an unnecessary
+/// guard. All other warnings are discarded.
 ///
 /// # Errors
 ///
@@ -82,8 +82,8 @@ fn obligations(specification: &Specification) -> Vec<Query<'_>> {
     initiation.chain(steps).chain(safety).collect()
 }
 
-/// The obligations that `action` preserves each conjunct of the invariant. A conjunct is skipped if
-/// the action updates none of its relations.
+/// Builds one query per conjunct of the invariant, to check that `action` preserves it. Skips
+/// conjuncts that mention no relation that `action` updates.
 fn preservation<'a>(
     specification: &'a Specification,
     action: &'a Action,

@@ -16,7 +16,7 @@ pub(crate) struct Query<'a> {
     pub violated: Option<&'a Statement>,
 }
 
-/// The state in which a query starts. The axioms hold in every case.
+/// The state in which a query starts. Every variant also assumes the specification's axioms.
 #[derive(Clone, Copy)]
 pub(crate) enum Start<'a> {
     Initial,
@@ -51,7 +51,7 @@ impl<'a> Query<'a> {
         script.text()
     }
 
-    /// The script in which each sort has exactly `size` elements. `size` must be at least 2.
+    /// Like `script`, but each SMT sort has exactly `size` elements. `size` must be at least 2.
     pub fn script_of_size(&self, size: Element) -> String {
         let sorts = self.specification.sorts.len();
         let mut script = self.script(Some(&vec![size; sorts]));

@@ -15,7 +15,6 @@ use crate::smt::{OLD, Script};
 use crate::specification::Action;
 use crate::{Element, Failure, Solver, SolverError, Specification, Warning};
 
-/// The runs that a search covers.
 #[derive(Clone, Copy)]
 struct Bounds {
     /// The maximum number of elements of each sort.
@@ -32,7 +31,7 @@ const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, ro
 /// The time limit for each search with `LARGER` bounds. A timeout causes only a warning.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The prefix of the relations in the initial state.
+/// The prefix of the SMT names of the initial state's relations.
 const INITIAL: &str = "initial";
 
 /// Returns one warning for each action that is not shown to take effect.
@@ -139,7 +138,7 @@ impl Runs<'_> {
         script
     }
 
-    /// The index of the first candidate that may take effect after a run of `live` actions.
+    /// Finds the first of `candidates` that may take effect after a run of the actions in `live`.
     fn first_possible(
         &self,
         candidates: &[&Action],

@@ -1,4 +1,4 @@
-//! Represents an abstract protocol. Sorts, relations and variables are indexes into its tables.
+//! The syntax tree of a specification. It refers to sorts, relations and variables by index.
 
 use thiserror::Error;
 
@@ -34,7 +34,7 @@ pub enum SpecificationError {
         /// The mistake.
         message: String,
     },
-    /// The formulas are outside the decidable fragment. The text lists the cycle.
+    /// The formulas are outside the decidable fragment. The string lists the cyclic alternations.
     #[error("the quantifier alternations form a cycle, so a solver may not terminate:\n{0}")]
     Cycle(String),
 }
@@ -206,7 +206,7 @@ impl Formula {
     }
 }
 
-/// A relation or an action with its arguments, as a specification writes it.
+/// Formats `name(a, b)`, or just `name` if there are no arguments.
 pub(crate) fn with_arguments(name: &str, arguments: &[String]) -> String {
     match arguments {
         [] => name.to_owned(),

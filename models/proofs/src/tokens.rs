@@ -1,4 +1,4 @@
-//! Splits a specification into words, symbols and quoted sentences.
+//! Splits a specification into identifiers, keywords, symbols and quoted strings.
 
 use crate::SpecificationError;
 

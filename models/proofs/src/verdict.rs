@@ -69,7 +69,7 @@ impl Failure {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Warning {
-    /// The axioms and initial conditions allow `sort` only one element.
+    /// The axioms and initial conditions force `sort` to have a single element.
     #[error("The axioms and initial conditions allow only one {sort}.")]
     #[non_exhaustive]
     SingleElement {

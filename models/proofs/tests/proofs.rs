@@ -227,8 +227,8 @@ fn the_assumptions_of_raft_include_its_axiom_and_its_fixed_membership() {
     );
 }
 
-/// Asserts that `result` names a guard that contains `violated`. If `violated` is empty, asserts
-/// that the action succeeded.
+/// Asserts that `result` is an error whose text contains `violated`. If `violated` is empty,
+/// asserts that `result` is `Ok`.
 fn assert_violates(result: Result<(), &str>, violated: &str) {
     let guard = result.err().unwrap_or_default();
     let is_expected = guard.contains(violated) && guard.is_empty() == violated.is_empty();

@@ -23,9 +23,9 @@ pub type Actors<P> = ActorModel<ProcessActor<P>, u16>;
 /// A state of the actor model.
 pub type ActorsState<P> = ActorModelState<ProcessActor<P>>;
 
-/// Builds the actor model and its properties. The environment has only a duplicating network,
-/// asynchronous timers and requests in any order. `is_atomic` says whether the protocol is expected
-/// to be atomic in that environment.
+/// Builds the actor model and its properties. The environment is fixed: the network duplicates,
+/// timers are asynchronous, and requests arrive in any order. `is_atomic` says whether the protocol
+/// is expected to be atomic in that environment.
 pub fn actor_model<P>(protocol: &P, clients: &Clients, is_atomic: bool) -> Claimed<Actors<P>>
 where
     P: AnyAtomicCommit + Clone + 'static,
@@ -61,7 +61,7 @@ where
     }
 }
 
-/// Collects the application's view from the actors. Requests are not counted, so `begins` is 0.
+/// Summarises the actors' outputs as a `View`. Requests are not counted, so `View::begins` is 0.
 pub fn view<P>(state: &ActorsState<P>) -> View
 where
     P: AnyAtomicCommit,

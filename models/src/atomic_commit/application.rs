@@ -43,7 +43,7 @@ pub struct Told {
 }
 
 impl Told {
-    /// Whether a process has output an outcome.
+    /// True if `process` has reported a commit or an abort.
     pub fn has_decided(&self, process: ProcessId) -> bool {
         self.committed.contains(process) || self.aborted.contains(process)
     }
@@ -73,8 +73,8 @@ impl Clients {
         }
     }
 
-    /// The requests that `process` may receive in any order, including invalid ones, each with its
-    /// maximum count (`None` means unlimited). They refer to transactions of the first epoch.
+    /// Lists the requests, valid or not, that `process` may receive in any order. Each has a
+    /// maximum count (`None` is unlimited). All ids have epoch 1, before any coordinator restart.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
@@ -99,7 +99,6 @@ impl Clients {
     }
 }
 
-/// The transaction that `message` names, if it is a Prepare of two-phase or three-phase commit.
 fn prepared_transaction(message: &dyn Any) -> Option<TransactionId> {
     match (message.downcast_ref(), message.downcast_ref()) {
         (Some(two_phase_commit::Message::Prepare { transaction, .. }), _)
@@ -215,7 +214,7 @@ where
 }
 
 impl View {
-    /// Whether recording this output would leave the view unchanged.
+    /// Whether `output` from `process` is redundant: recording it would not change `self`.
     fn knows(&self, process: ProcessId, output: &Output) -> bool {
         let told = |transaction| self.transactions.get(transaction);
         match output {

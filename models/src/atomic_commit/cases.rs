@@ -7,7 +7,7 @@ use quorate::protocol::ProcessId;
 use super::application::Clients;
 use crate::system::Environment;
 
-/// The maximum number of epochs of the coordinator.
+/// The maximum number of coordinator epochs. Each restart begins a new epoch.
 pub fn epochs(environment: &Environment) -> usize {
     match environment.recovery {
         true => 1 + usize::from(environment.crashes),
@@ -15,7 +15,7 @@ pub fn epochs(environment: &Environment) -> usize {
     }
 }
 
-/// Decodes the index `case` into a transaction. Indices run through one epoch after another.
+/// Decodes the index `case` into a transaction. Transactions are ordered by epoch, then by number.
 pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     let transactions = usize::from(clients.transactions);
     TransactionId {

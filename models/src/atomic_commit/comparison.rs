@@ -14,7 +14,7 @@ use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timer
 /// The result of an exhaustive search of one protocol in one environment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 pub struct Survival {
-    /// No two processes decide differently.
+    /// Whether no two processes decide differently.
     pub is_atomic: bool,
     /// Whether every participant that has voted Yes decides, provided that it eventually stays up.
     pub decides: bool,
@@ -36,7 +36,7 @@ pub struct Compared {
 pub struct Comparison {
     /// The number of participants in each protocol.
     pub participants: u16,
-    /// The faults of each environment, in words.
+    /// A description of each environment's faults.
     pub environments: Vec<&'static str>,
     /// The results for each protocol.
     pub protocols: Vec<Compared>,
@@ -88,7 +88,7 @@ pub fn environments() -> Vec<(&'static str, Environment)> {
     ]
 }
 
-/// Checks the protocol that `protocol` builds in every environment, within the limits of `options`.
+/// Checks `protocol()` in every environment, within the limits of `options`.
 pub fn compared<P>(name: &'static str, protocol: impl Fn() -> P, options: &Options<'_>) -> Compared
 where
     P: AnyAtomicCommit + 'static,

@@ -32,7 +32,7 @@ pub trait Shown {
     fn facts(&self) -> Vec<Fact>;
 }
 
-/// Returns a line with `phase`, followed by a line with each participant's `standing`.
+/// Formats `phase` on one line, then a "name: status" line per participant.
 pub(crate) fn each(
     phase: &str,
     participants: &BTreeSet<ProcessId>,
@@ -110,14 +110,14 @@ pub fn aborts(view: &View) -> bool {
 /// The bounds of an instance of two-phase or three-phase commit.
 pub(crate) fn bounds(parameters: &Value) -> Bounds {
     let sizes = Sizes::of(parameters).main("participants", "participant");
-    // The short summary omits the number of transactions if it is the usual 1.
+    // Only `main` sizes appear in the short summary. One transaction is not worth listing there.
     match parameters["transactions"] == 1 {
         true => sizes.other("transactions", "transaction").bounds(),
         false => sizes.main("transactions", "transaction").bounds(),
     }
 }
 
-/// The settings of both commit protocols for free play, the Explorer mode with lifted bounds.
+/// The settings for running two-phase or three-phase commit without bounds in the Explorer.
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

@@ -183,7 +183,7 @@ impl<P: AnyLedger> Application<P> for Clients {
     }
 }
 
-/// The processes of a ledger in [`System`].
+/// The model: a [`System`] of a ledger and its clients.
 pub type Model<P> = System<P, Clients>;
 
 /// The clients for these parameters. The first transfer credits two accounts on different shards.

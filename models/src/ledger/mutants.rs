@@ -8,8 +8,7 @@ use quorate::two_phase_commit::{self, TwoPhaseCommit};
 use super::{AGREEMENT, ATOMIC, HAS_WORK, UNLOCKS, UP_TO_DATE};
 use crate::mutant::{self, Bug};
 
-/// A mutant of the ledger on two-phase commit. The rule type is `()`, because the ledger has no
-/// rules that a mutant can replace.
+/// A mutant of the ledger on two-phase commit. `()` means that there are no `Rules` to override.
 pub type Mutant = mutant::Mutant<(), Ledger<TwoPhaseCommit>>;
 
 type State = <Ledger<TwoPhaseCommit> as Protocol>::State;

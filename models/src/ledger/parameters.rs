@@ -10,7 +10,6 @@ use crate::system::{Environment, Timers};
 
 /// The number of shards. Each holds one of the two accounts.
 pub const SHARDS: usize = 2;
-/// The maximum number of transfers.
 const TRANSFERS_MAX: u8 = 2;
 
 /// The protocol that commits transfers.

@@ -22,8 +22,7 @@ const COMMAND: u8 = 200;
 
 type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 
-/// Selects the liveness goals of an instance. An optional goal is checked only if its field gives
-/// it a property name.
+/// The liveness goals to check. Each optional field holds a property name, or `None` to skip it.
 pub(crate) struct Goals<V> {
     /// The number of servers, and the lowest id of a server that may stay down.
     pub servers: (u16, u16),
@@ -104,8 +103,8 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// Returns `request`, addressed to the leader. Returns nothing if there is no settled leader, or if
-/// the leader would refuse the request because it is transferring leadership.
+/// Addresses `request` to the leader that `settled_leader` finds, if any. Returns nothing during a
+/// leadership transfer, because the leader would refuse the request.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

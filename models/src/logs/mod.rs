@@ -1,4 +1,4 @@
-//! The goals, limits, features and witnesses that the Raft and Multi-Paxos models share.
+//! The properties and coverage checks that the Raft and Multi-Paxos models share.
 //!
 //! This module accesses the servers of either protocol through [`Replica`].
 
@@ -55,7 +55,7 @@ pub(crate) struct Replica<'a, M: StateMachine> {
     pub leading: Option<Leading<'a, M>>,
 }
 
-/// A leader's part of a [`Replica`].
+/// The state that a [`Replica`] has only while it is the leader.
 pub(crate) struct Leading<'a, M: StateMachine> {
     pub progress: &'a PerProcess<Progress<M>>,
     pub reads: &'a VecDeque<PendingReads<M>>,

@@ -29,12 +29,12 @@ const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
 
-/// The writer's client id in the history. A reader's id is its read ticket, which is at least 1.
+/// The writer's client id in the history. Each read uses its `Ticket` (at least 1) as a client id.
 const WRITER: u16 = 0;
 
 type AnyProposal = Proposal<OrMembership<u8>>;
 
-/// The operator and the clients. The parameters say what they may do.
+/// Models the operator, who changes the membership, and the register's clients.
 pub struct Operator {
     parameters: Parameters,
     /// The servers' rules. The bounds and some properties use them to predict a server's behaviour.
@@ -148,9 +148,9 @@ impl Operator {
         self.rules.may_campaign(id, &self.members(server))
     }
 
-    /// Whether a campaign by `server` would waste one of the bounded terms, given accurate timers.
-    /// A campaign is pointless while a majority is down. A repeated campaign is also pointless if a
-    /// leader sends heartbeats to the server, because a heartbeat should arrive first.
+    /// Whether an election by `server` would use up a term needlessly, given accurate timers. This
+    /// is so if no quorum is running. It is also so if `server` is already a candidate and a leader
+    /// sends it heartbeats, because a heartbeat should arrive before the timeout.
     fn would_waste_a_term(
         &self,
         state: &ModelState,
@@ -169,9 +169,9 @@ impl Operator {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
 
-    /// The proposals for the voter sets in `--goals` that no leader has accepted yet. Each set is
-    /// proposed once per base membership. The bases are the initial membership and the first and
-    /// last stage of each accepted change. A proposal may therefore be outdated or premature.
+    /// Proposes a change to each voter set in `--goals` that no leader has accepted yet. A change
+    /// may start from the initial membership, or from the first or last membership of any accepted
+    /// change. A proposal may therefore be outdated or premature.
     fn changes(&self, view: &View) -> Vec<AnyProposal> {
         let later = view
             .changes()
@@ -371,8 +371,7 @@ impl Application<MutatedRaft> for Operator {
         true
     }
 
-    /// Drops a `TimeoutNow` of the last term, because its receiver would campaign and exceed the
-    /// bound on terms.
+    /// Drops `TimeoutNow` in the highest allowed term, because it would start a higher term.
     fn is_lost(&self, envelope: &Envelope<Message<Machine>>) -> bool {
         matches!(envelope.message, Message::TimeoutNow { term } if term >= self.last_term())
     }
@@ -464,7 +463,7 @@ pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     !up.is_empty() && state.live().all(is_served)
 }
 
-/// Whether `servers` are a quorum as in §6. This avoids `Rules`, which a mutant may override.
+/// Whether `servers` are a quorum (Raft paper, §6). Avoids `Rules`, which a mutant may override.
 pub(super) fn has_majorities(membership: Membership, servers: ProcessSet) -> bool {
     let is_majority = |voters| Configuration { voters }.is_quorum(servers);
     is_majority(membership.voters)

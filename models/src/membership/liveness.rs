@@ -21,14 +21,14 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and a minority
-/// must be unable to use up the terms. `--stabilises` ensures the latter by bounding early
-/// campaigns. Without that flag, Pre-Vote is required.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate. Also, a
+/// minority must not reach the model's term limit by campaigning repeatedly. That takes Pre-Vote or
+/// `--stabilises`, which bounds the campaigns before stabilisation.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
-    // A set network can redeliver a removed leader's heartbeats forever. With either of these
-    // options, its followers would then never vote for a successor.
+    // `NetworkKind::Set` can redeliver a removed leader's heartbeats forever. With `pre_vote` or
+    // `ignores_candidates`, that leader's followers would then never vote for a successor.
     let is_replayed = environment.network == NetworkKind::Set
         && (parameters.pre_vote || parameters.ignores_candidates);
     parameters.heartbeats
@@ -36,7 +36,6 @@ fn is_guaranteed(parameters: &Parameters) -> bool {
         && (environment.stabilises || is_synchronous && parameters.pre_vote)
 }
 
-/// A condition on the leader and its latest membership.
 type Goal = fn(&ModelState, &State<Machine>, Membership) -> bool;
 
 pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
@@ -91,7 +90,8 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
         .collect()
 }
 
-/// The leader and its latest membership, if it is a member and all running members follow it.
+/// Finds a leader that is a member and that all running members follow. Also returns the newest
+/// configuration in the leader's log, which defines the members.
 fn followed_leader<'a>(
     operator: &Operator,
     state: &'a ModelState,
@@ -107,8 +107,8 @@ fn followed_leader<'a>(
     })
 }
 
-/// Whether every running member has committed the leader's log, and no change is under way. A
-/// change may wait for a learner that is down, until the operator cancels it.
+/// True if every running member has committed the leader's log and no membership change is active.
+/// A change that waits for a crashed learner counts as ended, because the operator must cancel it.
 fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) -> bool {
     let mut members = state
         .live()

@@ -22,13 +22,13 @@ use application::Operator;
 use mutants::Bug;
 use parameters::Parameters;
 
-/// A register, and the membership of its cluster.
+/// The replicated state machine: a register plus the cluster's membership.
 pub type Machine = WithMembers<Register>;
 
-/// The published protocol and its mutants have one type, so that [`System`] is compiled once.
+/// Raft or one of its mutants. They share one type, so that [`System`] is compiled only once.
 pub type MutatedRaft = Mutated<Raft<Machine, &'static dyn Rules>>;
 
-/// The servers in their environment.
+/// The model of a Raft cluster whose membership changes.
 pub type Model = System<MutatedRaft, Operator>;
 
 /// A state of the model.

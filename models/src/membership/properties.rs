@@ -1,5 +1,5 @@
-//! Safety: Figure 3, linearizability, and the invariants of joint consensus. Reachability
-//! properties show that an instance has the runs that it is meant to have.
+//! Defines the safety properties: Figure 3 of the Raft paper, linearizability, and the invariants
+//! of joint consensus. Reachability properties check that the intended scenarios occur.
 
 use itertools::Itertools;
 use quorate::protocol::{Effect, ProcessSet};
@@ -164,7 +164,7 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
         (RETIRES, scoped::processes(All, retires)),
     ];
     // This check delivers every message in flight. It is fast enough only if the model discards
-    // obsolete messages.
+    // obsolete (spent) messages.
     if parameters.forgets_spent {
         conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
     }
@@ -195,7 +195,6 @@ fn of_features(parameters: &Parameters) -> Conditions {
     conditions
 }
 
-/// Whether the predicate holds for the states before and after some step of a running server.
 fn in_some_step(
     holds: impl Fn(&State<Machine>, &State<Machine>) -> bool + Send + Sync + 'static,
 ) -> Condition<Model> {
@@ -242,8 +241,8 @@ fn reachable(parameters: &Parameters) -> Conditions {
             }),
         ),
         (
-            // Truncation needs an election that excludes the server with the entry, so it needs at
-            // least three voters.
+            // A server's entry is truncated only if a leader is elected without that server's vote.
+            // This needs at least three voters.
             is_contested && first.voters.len() > 2 && !parameters.pre_vote,
             TRUNCATED,
             in_some_step(|before, now| {
@@ -342,9 +341,9 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Checks that elections cannot deadlock, whichever subset of the running servers survives. A
-/// subset is checked if it is a quorum according to each survivor's latest membership. One survivor
-/// must then be allowed to campaign, and its log must be recent enough to win.
+/// Checks that every surviving quorum can elect a leader: one of its servers may campaign, and has
+/// a log recent enough to win. A set of running servers counts as a quorum if it is one in the
+/// latest configuration of each of its members.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state

@@ -8,7 +8,7 @@ use super::parameters::Start;
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::system::Action;
 
-/// The initial state, reached by running the protocol. `None` if runs start with empty disks.
+/// Runs the cluster's start-up to build the initial state. Returns `None` for `Start::Empty`.
 pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     let operator = model.application();
     if operator.start == Start::Empty {
@@ -38,7 +38,6 @@ pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     Some(state)
 }
 
-/// Takes the first action that satisfies `is_wanted`, and returns the resulting state.
 fn step(
     model: &Model,
     state: &ModelState,

@@ -22,8 +22,8 @@ use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 /// The index of the rule for discarding obsolete requests. Rule 0 discards obsolete responses.
 const REQUESTS: usize = 1;
 
-/// With `--star`, every server except the central one starts with this vote on disk. Its ballot
-/// belongs to the second server.
+/// In the star topology (`--star`), every server except the hub starts with this vote on disk. The
+/// second server owns the vote's ballot.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -186,7 +186,7 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// A request may be discarded only once its sender has promised the model's highest ballot.
+    /// A request becomes obsolete only once its sender has promised the highest allowed ballot.
     /// From then on, a rejection of the request cannot affect the sender.
     fn is_past_for_sender(
         &self,
@@ -227,8 +227,8 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// The search merges two states only if their messages have the same keys. These keys keep
-    /// states apart if they differ in an acceptor's phase 1 responses or in a ballot's proposals.
+    /// Prevents the search from merging states that differ in an acceptor's phase 1 responses or in
+    /// a ballot's proposals.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

@@ -18,7 +18,7 @@ mod properties;
 mod shown;
 mod situations;
 
-/// The published protocol and its mutants have one type, so that the model is compiled once.
+/// The correct protocol and its mutants share this type, so that the model is compiled only once.
 type Paxos = Mutated<MultiPaxos<Register, &'static dyn Rules>>;
 
 type Model = System<Paxos, application::Clients>;

@@ -27,7 +27,7 @@ type Mutant = mutant::Mutant<&'static dyn Rules, Protocol>;
 type Bug = mutant::Bug<&'static dyn Rules, Protocol>;
 type Effects = Vec<Effect<Protocol>>;
 
-/// Builds a bug that replaces one of the published rules.
+/// Builds a bug that overrides one method of `Rules`.
 macro_rules! rule {
     (fn $rule:ident $($rest:tt)*) => {{
         struct Wrong;
@@ -135,7 +135,7 @@ fn resends_without_asking(_: &State<Register>, now: &State<Register>, mut all: E
     all
 }
 
-/// Recovery truncates the log as Raft does: it drops the lower-ballot slots after a record.
+/// Recovery truncates the log as Raft does: it drops trailing votes below the log's highest ballot.
 fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
     let records = std::mem::take(disk).records();
@@ -149,7 +149,7 @@ fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     }
 }
 
-/// Recovery replays a snapshot as Raft installs a conflicting one: it drops the whole log.
+/// Recovery drops the whole log if there is a snapshot, as Raft does for a conflicting snapshot.
 fn drops_later_votes(_: ProcessId, disk: &mut Durable<Register>) {
     let has_snapshot = disk.snapshot.is_some();
     for record in std::mem::take(disk).records() {

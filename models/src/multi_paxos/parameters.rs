@@ -161,8 +161,8 @@ impl Parameters {
             heartbeats: self.heartbeats || self.settles.settles,
             check_quorum: self.check_quorum,
             transfers: self.transfers,
-            // Disable Raft's term limit on transfers. `Clients::requests` limits them by ballot
-            // instead.
+            // Disable the Raft model's bound on terms. `Clients::requests` bounds leadership
+            // transfers by ballot instead.
             terms: u64::MAX,
             entries_max: self.entries_max,
             in_flight_max: self.in_flight_max,

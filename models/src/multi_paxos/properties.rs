@@ -233,8 +233,8 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// The leader that a connected majority follows, provided that no rival threatens it. The threats
-/// are a higher promised ballot, a pre-vote in flight to a rival, and a rival's pre-vote request in
+/// The leader that a connected majority follows. Returns `None` if a running server has promised a
+/// higher ballot, if a pre-vote is in flight to a rival, or if a rival's pre-vote request is in
 /// flight to a server outside that majority.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));

@@ -1,4 +1,4 @@
-//! The situations that instances and random walks must reach, and the steps that exercise features.
+//! Defines the reachability properties of Multi-Paxos, and detects which features a step exercises.
 
 use quorate::multi_paxos::{Message, Output, Role, State};
 use quorate::replicated_log::{self, Entry, Progress, Register, Request, Sending, Timer, is_probe};
@@ -31,8 +31,8 @@ properties! {
     CHOOSES_FORGERY = "a forged command is chosen";
 }
 
-/// Maps an instance's name to extra situations that it must reach. `witnesses` derives further
-/// situations from the instance's flags.
+/// Maps an instance's name to the reachability properties that it must satisfy, in addition to
+/// those that `witnesses` derives from its flags.
 const PROMISED: &[(&str, &[&str])] = &[
     ("two-commands", &[LOSES_COMMITS]),
     ("three-ballots-restarts", &[LOSES_COMMITS]),
@@ -219,8 +219,8 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // A commit exercises refinement, because the abstract protocol tracks the first slot until
-        // its value is chosen.
+        // The refinement check follows the first slot until its value is chosen, so a commit
+        // exercises that check.
         "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }

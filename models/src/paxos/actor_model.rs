@@ -19,13 +19,13 @@ use super::{clients, protocol};
 use crate::actor::ProcessActor;
 use crate::system::Application;
 
-/// The processes as actors, and the application above them.
+/// An `ActorModel` with one actor per Paxos process, and `Clients` as its configuration.
 pub type Actors = ActorModel<ProcessActor<Paxos<Value>>, Clients>;
 /// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Paxos<Value>>>;
 
-/// Builds the actor model and its properties. The environment has only a duplicating network,
-/// asynchronous timers and requests in any order.
+/// Builds the actor model and its properties. The network reorders and duplicates messages, timers
+/// fire at any time, and requests arrive in any order. There are no other faults.
 pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     let clients = clients(parameters);
     let protocol = protocol(parameters, Published);
@@ -73,7 +73,7 @@ pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     }
 }
 
-/// Builds a `View` from the actors' states. [`crate::system::System`] would store the same view.
+/// Rebuilds the clients' observations from the actors' outputs, as a `System` would record them.
 pub fn view(state: &ActorsState) -> View {
     let mut view = View::default();
     for (process, actor) in (0..).map(ProcessId).zip(&state.actor_states) {

@@ -65,8 +65,8 @@ impl View {
 }
 
 impl Clients {
-    /// The value that `proposer` proposes. Within a round, proposers with higher ballots get lower
-    /// values. This exposes a bug that adopts the highest value rather than the latest vote.
+    /// The value that `proposer` proposes. Within a round, higher ballots get lower values. This
+    /// exposes a proposer that adopts the highest value instead of the highest ballot's value.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -227,8 +227,8 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // An obsolete `Accept` causes only a rejection that the proposer ignores. Keep it
-            // anyway if the properties inspect past proposals.
+            // An obsolete `Accept` causes only a rejection that the proposer ignores. Keep the
+            // `Accept` anyway if the properties inspect past proposals.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -262,7 +262,7 @@ where
         }
     }
 
-    /// Records all proposals and votes, because the properties derive the chosen values from them.
+    /// Records every `Accept` and `Accepted`, from which the properties derive the chosen values.
     fn is_recorded(&self, envelope: &Envelope<Message<Value>>) -> bool {
         matches!(
             envelope.message,
@@ -279,9 +279,8 @@ where
     }
 }
 
-/// Whether `proposer` has permanently left a phase of `ballot`. The predicate `progress` identifies
-/// the phase. Durably starting a higher ballot also counts as leaving. A proposer never returns to
-/// an earlier phase, even after a crash.
+/// True if `proposer` has durably started a higher ballot, or if it has left the phases of `ballot`
+/// that satisfy `progress`. A proposer never returns to an earlier phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,
@@ -297,7 +296,7 @@ where
     has_passed(proposer.durable, knows, ballot, progress)
 }
 
-/// Like `is_past`, but takes the proposer's disk and, if the proposer is up, its volatile state.
+/// Like `is_past`. `knows` is the proposer's volatile state, or `None` if the proposer is down.
 pub(crate) fn has_passed(
     durable: &Durable<Value>,
     knows: Option<&Proposer<Value>>,

@@ -24,7 +24,8 @@ use super::properties::AnyPaxos;
 use crate::system::renumbering::{Faults, Numbering, Renaming};
 use crate::system::{Number, Process, SystemState};
 
-/// Renames ballots to the lowest ones that preserve their order, owners and relevant gaps.
+/// Renumbers ballots as low as possible. Preserves their order, their owners, and the gaps between
+/// them that can still affect behaviour.
 pub fn canonical<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -32,8 +33,8 @@ pub fn canonical<P: AnyPaxos>(
     model.renamed(state, &BallotNumbering, canonical_rounds)
 }
 
-/// Raises all ballots by one round. The result is equivalent to `state`, unless a proposer may
-/// still take its first ballot.
+/// Returns an equivalent state in which all ballots are one round higher. Changes nothing if a
+/// proposer may still pick its first ballot.
 pub fn raised<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -141,8 +142,7 @@ fn raised_rounds(numbers: &[Number]) -> Renaming {
     ballots(numbers).map(raised).collect()
 }
 
-/// Collects the ballots in a value. `visit` must apply the given renaming to the value. That
-/// renaming records each ballot and leaves it unchanged.
+/// Collects the ballots that `visit` passes to its callback.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut ballots = BTreeSet::new();
     visit(&mut |ballot| {

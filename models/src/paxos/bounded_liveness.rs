@@ -147,7 +147,7 @@ fn is_heard(parameters: &Parameters) -> bool {
     parameters.inquiries || !is_lossy || !forgets && parameters.learners == 1
 }
 
-/// Whether a proposer with a proposal and a learner are both running or able to recover.
+/// Whether some learner, and some proposer that has a proposal, are each up or able to recover.
 fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let recovers = model.environment().recovery;
     let proposes = state
@@ -157,7 +157,7 @@ fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) ->
     proposes && (recovers || live.any(|(_, knows)| matches!(knows, State::Learner(_))))
 }
 
-/// The zero-based rank of each proposer's last durable ballot, if it has one.
+/// Each proposer's last durable ballot, if any, as a zero-based index among all ballots.
 fn ballots<'a, P: AnyPaxos>(
     model: &'a Model<P>,
     state: &'a SystemState<P, Clients>,

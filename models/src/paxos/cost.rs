@@ -1,4 +1,4 @@
-//! Measures the cost of a decree on the model.
+//! Measures the cost of choosing one value in the Paxos model.
 
 use quorate::paxos::{Progress, State};
 
@@ -9,14 +9,14 @@ use super::parameters::Parameters;
 use crate::cost::{CostReport, Counted, cost};
 use crate::system::SystemState;
 
-/// The number of acceptors in the reported decree.
+/// The number of acceptors in the cost reports.
 pub const ACCEPTORS: u16 = 3;
 
 type Decree = SystemState<MutatedPaxos, Clients>;
 
-/// Two cost reports for a decree with one proposer, one learner and majority quorums. The first
-/// covers both phases, starting at the request. The second assumes a leader that already holds its
-/// promises. Message delays count until the learner knows the value.
+/// Reports two costs of choosing a value with one proposer, one learner and majority quorums. The
+/// first covers both phases, starting at the request. The second covers only phase 2. Both count
+/// message delays until the learner knows the value.
 ///
 /// The second report is the cost per decree in a sequence, because a leader requests promises only
 /// once for all future decrees (Lamport 2001, §3).
@@ -31,7 +31,7 @@ pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
         asks: |_, _| true,
         begins: |_: &Decree| true,
         ends: learner_knows,
-        // The proposer and the learner share the first acceptor's node.
+        // The proposer and the learner are co-located with the first acceptor.
         node: |protocol, process| {
             let mut acceptors = protocol.protocol.acceptors();
             acceptors

@@ -151,7 +151,7 @@ pub(super) fn waits<P: AnyPaxos>(state: &SystemState<P, Clients>, process: Proce
     }
 }
 
-/// Whether a proposer that is up has a proposal, or knows the decision.
+/// True if some running proposer has a proposal or knows the decision.
 fn is_proposed<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let mut proposers = (0..model.application().proposers).map(ProcessId);
     proposers.any(|proposer| has_proposal(state, proposer))
@@ -170,14 +170,14 @@ fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clie
     model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
 }
 
-/// Whether the processes agree on a leader, and that leader has a proposal.
+/// True if the leader (the first running process) has a proposal.
 fn leads<P: AnyPaxos>(state: &SystemState<P, Clients>) -> bool {
     state
         .leader()
         .is_some_and(|leader| has_proposal(state, leader))
 }
 
-/// Whether a process is the leader or a learner. The other proposers do not campaign.
+/// True for the leader and the learners. Other proposers start no ballots, so they need not learn.
 fn follows<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,

@@ -30,10 +30,10 @@ use liveness::Unbounded;
 use parameters::Parameters;
 use properties::AnyPaxos;
 
-/// The protocol's processes in [`System`].
+/// A [`System`] that runs protocol `P` with the Paxos clients.
 pub type Model<P> = System<P, Clients>;
 
-/// The application that these parameters describe.
+/// Builds the clients for these parameters.
 pub fn clients(parameters: &Parameters) -> Clients {
     Clients(parameters.clone())
 }
@@ -45,7 +45,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Paxos<Value, R> 
     Paxos::with_rules(proposers, learners, quorums, rules).expect("valid parameters")
 }
 
-/// Builds the model of a protocol and its properties.
+/// Builds the model of `protocol`, together with the properties to check.
 pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     let of_fair_runs = bounded_liveness::properties(parameters);
@@ -65,7 +65,7 @@ pub fn model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Model
     checked
 }
 
-/// Builds the model with unbounded ballots, and its properties.
+/// Builds the model with unbounded ballots, together with the properties to check.
 pub fn unbounded_model<P: AnyPaxos>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);

@@ -217,7 +217,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that `Parameters` alone can describe and that use the full search.
+/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -49,7 +49,7 @@ fn prepares_own_ballots<P: AnyPaxos>(step: &ProtocolStep<'_, P>) -> bool {
     })
 }
 
-/// The acceptors that have promised a proposer's ballot, and the highest vote among their reports.
+/// The acceptors that have promised the proposer's ballot, and the highest vote in their promises.
 fn promised<P: AnyPaxos>(step: &ProtocolStep<'_, P>) -> (ProcessSet, Option<Vote<Value>>) {
     let (State::Proposer(before), State::Proposer(after)) = (step.before, step.after) else {
         return Default::default();

@@ -225,7 +225,7 @@ fn answers_are_durable<P: AnyPaxos>(
     }
 }
 
-/// The promise never decreases on disk or in memory. A recovery starts from the promise on disk.
+/// The promised ballot never decreases, on disk or in memory. Recovery reloads it from disk.
 pub(super) fn promises_grow<P: AnyPaxos>(before: &Process<P>, now: &Process<P>) -> bool {
     let knows = match now.state() {
         Some(State::Acceptor(acceptor)) => acceptor.promised,
@@ -247,7 +247,7 @@ fn proposers<P: AnyPaxos>(
     })
 }
 
-/// For a proposer that waits to retry, returns the highest ballot it has seen and its own ballot.
+/// If `process` is a proposer waiting to retry, returns (highest ballot seen, own ballot).
 fn waiting<P: AnyPaxos>(process: &Process<P>) -> Option<(Option<Ballot>, Option<Ballot>)> {
     match process.state()? {
         State::Proposer(proposer) => match proposer.progress {

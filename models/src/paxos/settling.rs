@@ -16,8 +16,8 @@ properties! {
         title "Running learners and proposers learn, if such a proposer has a value";
 }
 
-/// The liveness goal and the permanent crashes that it tolerates. At least one proposer, one
-/// learner and a quorum of acceptors for each phase must stay up.
+/// Returns the liveness property and the sets of processes that may crash permanently. At least one
+/// proposer, one learner and a quorum of acceptors for each phase must stay up.
 pub(super) fn goals<P: AnyPaxos>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {

@@ -26,13 +26,13 @@ impl<'a> Sizes<'a> {
         }
     }
 
-    /// Adds the value of `parameter`, followed by `noun`, to both the full text and the summary.
+    /// Adds a count such as "2 terms" to both `full` and `brief`.
     pub fn main(self, parameter: &str, noun: &str) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.briefly(text.clone()).note(text)
     }
 
-    /// Adds the value of `parameter`, followed by `noun`, to the full text only.
+    /// Adds a count such as "2 terms" to `full` only.
     pub fn other(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, noun, |count| count)
     }
@@ -57,13 +57,13 @@ impl<'a> Sizes<'a> {
         self.note(applies.then(|| text.to_owned()))
     }
 
-    /// Adds `text` to the full text only.
+    /// Adds `text` to `full` only.
     pub fn note(mut self, text: Option<String>) -> Self {
         self.full.extend(text);
         self
     }
 
-    /// Adds `text` to the summary only.
+    /// Adds `text` to `brief` only.
     pub fn briefly(mut self, text: Option<String>) -> Self {
         self.brief.extend(text);
         self

@@ -1,4 +1,4 @@
-//! The parts from which each model builds its presentation. This folder imports no model.
+//! Helpers for describing a model in reports, `--help` and the Explorer. They depend on no model.
 
 use quorate_checker::presentation::{Headline, Presentation};
 
@@ -48,7 +48,7 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
-/// Builds a presentation that groups the model's `flags` together with the shared flags.
+/// Builds a model's display settings. Its `flags` are merged with `SHARED` and sorted by group.
 /// `instances` names the instances to list first, separated by spaces.
 pub(crate) fn new(
     titles: &'static Titles,

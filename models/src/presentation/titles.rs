@@ -52,7 +52,7 @@ impl Title {
     }
 }
 
-/// The titles of one model.
+/// The display text of one model's properties and fairness assumptions.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
     /// Explanations of expected violations, as (property name, reason). They override the reasons

@@ -118,7 +118,7 @@ pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     })
 }
 
-/// Performs the abstract actions of one server. They take a log position as `[index, term]`.
+/// Performs the abstract actions of one server. Log positions are passed as `[index, term]`.
 struct Server<'a, 'b> {
     state: &'a mut AbstractState<'b>,
     id: Element,
@@ -140,8 +140,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs `action` with the arguments `first`, followed by the last log position from a vote
-    /// request. `request` identifies that vote request as `[candidate, term]`.
+    /// Looks up the vote request identified by `request`, which is `[candidate, term]`. Performs
+    /// `action` with the arguments in `first`, followed by that request's last log index and term.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -240,8 +240,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The server begins a campaign. Map the vote request that follows instead of this
-            // event, because only the request has the position of the candidate's last entry.
+            // The server begins a campaign. Skip this event and handle the vote request that
+            // follows, because only the request has the position of the candidate's last entry.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
@@ -263,8 +263,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// Whether the abstract log `relation(of, ..)` matches `log` up to the index `through`. Both the
-/// terms and the values of the entries are compared.
+/// Whether `log` has the same terms and values as an abstract log, up to the index `through`.
+/// `relation` names the kind of abstract log, and `of` is the server or term that owns it.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),

@@ -20,13 +20,13 @@ use super::{clients, protocol};
 use crate::actor::{ActorTimer, ProcessActor};
 use crate::system::Application;
 
-/// The servers as actors, and the application above them.
+/// An `ActorModel` with one actor per Raft server, and `Clients` as its configuration.
 pub type Actors = ActorModel<ProcessActor<Raft<Register>>, Clients>;
 /// A state of the actor model.
 pub type ActorsState = ActorModelState<ProcessActor<Raft<Register>>>;
 
-/// Builds the actor model and its properties. The environment has only a duplicating network,
-/// asynchronous timers and requests in any order.
+/// Builds the actor model and its properties. The environment is fixed: the network duplicates
+/// messages, timers are asynchronous, and requests arrive in any order.
 pub fn actor_model(parameters: &Parameters) -> Claimed<Actors> {
     let clients = clients(parameters);
     let protocol = protocol(parameters, Published);
@@ -99,7 +99,7 @@ pub fn view(clients: &Clients, state: &ActorsState) -> View {
     view
 }
 
-/// Collects the application's proposals from the actors. Each is counted once.
+/// Returns the proposals submitted so far, each with a count of 1.
 pub fn proposed(clients: &Clients, state: &ActorsState) -> BTreeMap<Proposal<u8>, u8> {
     let timers = state.timers_set.iter().flat_map(|timers| timers.iter());
     let left: Vec<&Request<Register>> = timers

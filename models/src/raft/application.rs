@@ -1,4 +1,4 @@
-//! The application on Raft: a register, its clients, and the outputs that they have received.
+//! Models the clients of a register replicated by Raft, and records the outputs they receive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug};
@@ -25,12 +25,12 @@ use crate::system::{
     Timers,
 };
 
-/// The index of a rule for discarding obsolete messages. This rule discards a request if the
-/// receiver will always reject it and the sender has reached the model's highest term. The other
-/// rule, at index 0, discards late responses.
+/// The index of the second rule for discarding obsolete messages (rule 0 discards late responses).
+/// It discards a request that the receiver will always reject, once the sender has reached the
+/// model's highest term.
 const REJECTED: usize = 1;
 
-/// The application, which writes and reads a register and compacts logs, as the parameters allow.
+/// The clients, which request writes, reads and log compactions.
 #[derive(Clone, Debug)]
 pub struct Clients(pub Parameters);
 
@@ -42,21 +42,21 @@ impl Deref for Clients {
     }
 }
 
-/// The application's requests, and the outputs that it has received.
+/// The clients' record of their requests and of the servers' outputs.
 #[derive(Clone, Default, Eq, Hash, PartialEq, Permute)]
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
-    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
+    /// For each index, maps the term of each committed entry to the lowest term in which a server
+    /// reported that commit. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made. A refused proposal is subtracted again, except under
+    /// How often each proposal was made. A refusal decrements the count, except under
     /// `RequestOrder::Any`. Clients that retry at every leader use `asked` instead.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
     /// The proposals of clients that retry at every leader (`--persistent`). Each proposal is
     /// paired with the term of the leader that received it.
     pub asked: BTreeSet<(Proposal<u8>, Term)>,
-    /// The tickets of the reads that were requested and not refused.
+    /// The ids of the read requests that were made and not refused.
     pub reads: BTreeSet<Ticket>,
     /// How many snapshots were made.
     pub snapshots: u8,
@@ -64,7 +64,7 @@ pub struct View {
     pub taking: ProcessSet,
     /// The number of requested leadership transfers.
     pub transfers: u8,
-    /// The sessions of the clients that write.
+    /// Maps the id of each writer's `OpenSession` request to the session that it opened.
     pub sessions: BTreeMap<Ticket, Index>,
     /// The register's history, if clients use sessions. In the history, writers have the lowest
     /// client ids, and readers have the ids after them.
@@ -95,7 +95,7 @@ impl View {
                 self.answered(Some(u64::from(clients.commands) + ticket), *reply);
             }
             Output::Refused { request, .. } => match request {
-                // Keep counting the refused proposal, because this mode never repeats a request.
+                // Keep the proposal in `proposed`, so that it is not retried.
                 Request::Propose(_) if clients.requests == RequestOrder::Any => {}
                 Request::Propose(entries) => entries.iter().for_each(|entry| self.refused(entry)),
                 Request::Read(reads) => reads.iter().for_each(|(ticket, ())| {
@@ -149,7 +149,6 @@ impl View {
         (commands..commands.saturating_add(reads)).any(|client| self.has_answer(client))
     }
 
-    /// The commands that were proposed in sessions, each with its origin.
     fn commands(&self) -> impl Iterator<Item = (Origin, u8)> {
         let asked = self.asked.iter().map(|(entry, _)| entry);
         self.proposed
@@ -190,7 +189,7 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// The only request that `server` gets under `RequestOrder::Any`. `None` if it has no command.
+    /// The single request under `RequestOrder::Any`: server `i` gets command `i + 1`, if it exists.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -242,8 +241,8 @@ impl Clients {
                 [open].into_iter().chain(next.map(in_session)).collect()
             }
         };
-        // An answered command may be proposed again once its client has sent the next command. This
-        // models a retry that was delayed in the network.
+        // A client's completed command may be proposed again after the client has sent its next
+        // command. This models a retry that was delayed in the network.
         let is_followed = || {
             let next = value.checked_add(1).and_then(|next| view.origin(next));
             !self.persistent && next.is_some_and(|origin| origin.sequence > 1)
@@ -308,7 +307,6 @@ where
         })
 }
 
-/// The id of the client whose session has this ticket.
 fn client_id(ticket: Ticket) -> ClientId {
     ClientId(u128::from(ticket).to_le_bytes())
 }
@@ -519,8 +517,8 @@ where
     }
 
     fn told(&self, view: &View, process: ProcessId, output: &Output<Register>) -> Option<View> {
-        // With unbounded terms, the search renumbers the terms in servers and messages. It does not
-        // renumber the view, so the view must not record any term.
+        // `terms == 0` means unbounded terms. The search then renumbers the terms in servers and
+        // messages, but not in `View`, so `View` must not record any term.
         if self.terms == 0 {
             return None;
         }
@@ -551,7 +549,7 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Terms are unbounded. Omit the rule `REJECTED`, which needs a highest term.
+            // Count only the rules before `REJECTED`, because it needs a bound on terms.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -589,9 +587,8 @@ where
         }
     }
 
-    /// The search merges two states only if their messages have the same keys. These keys keep
-    /// states apart if they differ in vote requests, granted votes, or the commands that were sent
-    /// (including each command's index and term).
+    /// Prevents the search from merging states whose messages differ in vote requests, granted
+    /// votes, or the last command of an `AppendEntries` (including its index and term).
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -609,8 +606,8 @@ where
         }
     }
 
-    /// Estimates how far a server has advanced, which determines the search order. The search also
-    /// counts the size of the view, so the factor 12 gives the term and the log more weight.
+    /// Estimates how far a server has advanced, which determines the search order. The factor 12
+    /// weights this estimate against the size of `View`, which the search adds to it.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -644,8 +641,8 @@ where
         };
         match self.terms {
             0 if somebody_has_led(state) => true,
-            // Accurate timers need no limit here. Servers campaign one at a time, so a leader is
-            // elected before any term gets far ahead.
+            // With `Timers::Accurate`, servers campaign one at a time. A leader is then elected
+            // before any term gets far ahead, so no timeout needs to be withheld.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

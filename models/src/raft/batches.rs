@@ -19,7 +19,7 @@ pub(super) fn validate(parameters: &Parameters) -> Result<(), String> {
     Ok(())
 }
 
-/// Adds batches to the requests of a model's clients.
+/// Lets the clients of `model` also submit batches.
 pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {
     let clients = model.application().clone();
     model.map_requests(move |view, requests| add(&clients, view, requests));
@@ -39,7 +39,7 @@ pub(crate) fn add(clients: &Clients, view: &View, requests: &mut Requests) {
     }
 }
 
-/// The batch for `server`: one proposal for each command that it may receive in this state.
+/// Builds a batch with one proposal for each command that clients may now submit to `server`.
 fn proposals(
     clients: &Clients,
     view: &View,

@@ -106,8 +106,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     properties
 }
 
-/// The fairness assumptions. Timers are eventually accurate: they fire only when the system is
-/// idle. Persistent clients propose to each leader until they receive a response.
+/// The fairness assumptions. Once faults end, timers fire only when the system is idle. With
+/// `--persistent`, clients retry at each leader until they receive a response.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![
@@ -163,14 +163,14 @@ fn all_follow_one<P: AnyRaft>(state: &ModelState<P>) -> bool {
     })
 }
 
-/// Whether a running server lacks a committed entry.
+/// Whether `server` is up and its commit index is below the highest committed index.
 fn lags<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
     let committed: Index = state.view.committed.keys().max().copied().unwrap_or(0);
     let knows = state.processes[server.index()].state();
     knows.is_some_and(|knows| knows.commit < committed)
 }
 
-/// Whether a server leads and has entries that some running server has not committed.
+/// Whether `server` is a leader with entries that some running server has not committed.
 pub(super) fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: ProcessId) -> bool {
     let knows = state.processes[server.index()].state();
     let leads = knows.filter(|knows| matches!(knows.role, Role::Leader(_)));

@@ -1,8 +1,7 @@
 //! Runs Raft against the [adversary](crate::adversary) of the CAP theorem.
 //!
-//! A minority campaigns forever, so states that differ only in term numbers are treated as
-//! equivalent, as for [elections](super::terms). The partition is permanent and drops all messages
-//! across it, so each side's terms are renamed independently.
+//! A minority starts elections forever, so terms are [renumbered](super::terms) to keep the state
+//! space finite. No message ever crosses the partition, so each side is renumbered independently.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{Output, Proposal, Register, Request, Role, State, Term};
@@ -15,7 +14,7 @@ use super::terms::Terms;
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{Application, Renumbering, System, SystemState};
 
-/// Runs every attack on a three-server cluster of the mutant.
+/// Checks the mutant on three servers, with every writer, reader and partition that separates them.
 pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
     attack(&Clients, || mutant.protocol(&Parameters::default()))
 }
@@ -51,7 +50,7 @@ impl<P: AnyRaft> Served<P> for Clients {
         }
     }
 
-    /// Whether a leader has committed its first entry.
+    /// Whether some leader has a non-empty, fully committed log.
     fn are_ready(&self, servers: &[&State<Register>]) -> bool {
         let mut servers = servers.iter();
         servers.any(|server| {

@@ -21,8 +21,8 @@ properties! {
         title "The election timer restarts exactly when Figure 2 says so";
 }
 
-/// Returns the timer property if the instance has heartbeats and discards obsolete messages. The
-/// check delivers every message in flight, so it would be too slow with obsolete messages.
+/// Returns `RESTARTS` if heartbeats are on and obsolete messages are discarded (`forgets_spent`).
+/// The check delivers every message in flight, so it would be too slow with obsolete messages.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
     (parameters.heartbeats && parameters.forgets_spent)
@@ -37,7 +37,7 @@ fn restarts_correctly<P: AnyRaft>(
     if let (Message::RequestPreVote { .. }, Role::PreCandidate { .. }) =
         (&envelope.message, &receiver.role)
     {
-        // `ties::DEFERS` checks this case.
+        // The property `ties::DEFERS` covers competing pre-candidates.
         return true;
     }
     let is_from_leader = match envelope.message {

@@ -342,7 +342,7 @@ pub(crate) fn with_workload(sizes: Sizes<'_>) -> Sizes<'_> {
         .other("transfers", "transfer")
 }
 
-/// The settings that all Raft models share for free play, the Explorer mode with lifted bounds.
+/// The settings that all Raft models share for free play (the Explorer with relaxed bounds).
 pub(crate) fn play(parameters: &Value) -> Play {
     let commands = match parameters["proposals"] == 0 {
         true => REQUESTS.into(),

@@ -70,8 +70,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // Match a set network as if it had short FIFO links, like the Figure 8 instance. A set network
-    // allows every run of such links, so it must reach the same events.
+    // Let a `Set` network match the Figure 8 instance, which has FIFO links of capacity 1. `Set`
+    // allows every run that those links allow, so it must reach the same events.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -320,7 +320,7 @@ fn what_a_majority_has_is_overwritten<P: AnyRaft>(
         })
 }
 
-/// Whether the server installs a snapshot, and `holds` accepts the old log and the new snapshot.
+/// True if the server installs a snapshot for which `holds(old log, snapshot position)` is true.
 fn installs<P: AnyRaft>(
     before: &Process<P>,
     now: &Process<P>,

@@ -15,7 +15,7 @@ use crate::system::{Timers, renumbering};
 use quorate_checker::quotient::Quotient;
 use quorate_checker::{Condition, Fairness, Property};
 
-/// Elections with any number of terms.
+/// A model with unbounded terms. States that differ only by a renumbering of terms are equivalent.
 pub type Unbounded<P> = Quotient<Model<P>>;
 
 /// The model of elections with any number of terms.

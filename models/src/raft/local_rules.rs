@@ -1,7 +1,7 @@
 //! Checks the rules that each server must obey at all times.
 //!
-//! A server that breaks such a rule violates a property of Figure 3 only after more terms and
-//! faults. Checking the rules exposes the bug immediately, and therefore in much smaller instances.
+//! Breaking a rule violates a safety property of the Raft paper (Figure 3) only after more terms
+//! and faults. Checking the rules exposes the bug immediately, and so in much smaller instances.
 
 use itertools::Itertools;
 use quorate::protocol::Effect;

@@ -43,10 +43,10 @@ use liveness::Unbounded;
 use parameters::Parameters;
 use properties::AnyRaft;
 
-/// The protocol's processes in [`System`].
+/// The model of a Raft cluster and its clients.
 pub type Model<P> = System<P, Clients>;
 
-/// The application that these parameters describe.
+/// Creates the cluster's clients.
 pub fn clients(parameters: &Parameters) -> Clients {
     Clients(parameters.clone())
 }

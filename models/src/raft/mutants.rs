@@ -354,8 +354,8 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response looks
-/// like a confirmation of read round 1 in the server's current term.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response seems to
+/// acknowledge the first round of read-index heartbeats in the server's current term.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {

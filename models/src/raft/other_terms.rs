@@ -1,4 +1,4 @@
-//! Renames the terms in Raft processes and messages.
+//! Renames terms: applies a mapping to every term number in Raft processes and messages.
 
 use itertools::Itertools;
 use quorate::protocol::{Driver, Protocol};
@@ -44,7 +44,7 @@ pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
 /// Reads and renames the terms in a protocol's states, records and messages.
 pub trait HaveTerms<P: Protocol> {
-    /// A process's current term on disk and, if it is running, in memory.
+    /// Yields the current term on the process's disk, and also the one in memory if it is running.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
 
     /// Renames the terms in a process.

@@ -296,8 +296,8 @@ impl Parameters {
 
     /// Whether some server is connected to a quorum whose logs are no more up to date than its own.
     pub fn has_voters(&self) -> bool {
-        // In a star network with a lagging hub, the hub cannot win. Any other server gets only its
-        // own vote and the hub's, and two votes are a majority of at most three servers.
+        // In a star network, a lagging hub cannot win. Any other server gets only its own vote and
+        // the hub's. Two votes are a majority only if there are at most three servers.
         !(self.hub && self.first_lags) || self.servers <= 3
     }
 
@@ -424,7 +424,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that `Parameters` alone can describe and that use the full search.
+/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

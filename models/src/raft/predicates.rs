@@ -1,4 +1,4 @@
-//! The predicates of Figure 3 and its supporting invariants, for Raft with any state machine.
+//! The properties in Figure 3 of the Raft paper, and supporting invariants, for any state machine.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use quorate::raft::{
 
 use crate::system::{Envelope, Process};
 
-/// Raft with the state machine `M`, or one of its mutants.
+/// A correct or mutated Raft that replicates the state machine `M`.
 pub(crate) trait RaftOf<M: StateMachine>:
     Protocol<State = State<M>, Durable = Durable<M>>
 {
@@ -123,8 +123,8 @@ pub(crate) fn log_terms_grow<M: StateMachine, P: RaftOf<M>>(process: &Process<P>
     std::iter::once(log.before().term).chain(terms).is_sorted()
 }
 
-/// Checks Log Matching. After the first index at which the logs differ, and at that index itself,
-/// their entries must have different terms. Compacted entries are ignored.
+/// Checks Log Matching: from their first difference onwards, the logs must have different terms at
+/// every index. Compacted entries are ignored.
 fn match_up<C: Eq>(one: &Log<C>, other: &Log<C>) -> bool {
     let compacted = one.before().index.max(other.before().index);
     let behind = |log| entries(log).skip_while(move |(index, ..)| *index <= compacted);

@@ -1,7 +1,7 @@
 //! Conditions that a Raft step must satisfy to send each message or produce each output.
 //!
 //! These properties restate the paper's rules independently of [`quorate::raft::Rules`]. They catch
-//! a wrong step immediately, long before it leads to a violation of Figure 3.
+//! a wrong step immediately, long before it violates a safety property (the paper's Figure 3).
 
 use quorate::protocol::{Effect, Input, ProcessId, ProcessSet, Protocol};
 use quorate::raft::{
@@ -75,7 +75,7 @@ pub(crate) fn add<M: StateMachine, P: Server<M>, A: Application<P> + 'static>(
     promise(checked, REPLIES, replies_on_commit);
 }
 
-/// Adds the step property of CheckQuorum, for fixed members. `period` is in heartbeats.
+/// Adds the step property of CheckQuorum, for a static membership. `period` is in heartbeats.
 pub(super) fn add_check_quorum<P: AnyRaft>(
     checked: &mut Claimed<Model<P>>,
     servers: u16,
@@ -107,9 +107,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
     (from == server && message.term() == step.after.term).then_some(message)
 }
 
-/// Whether the servers that satisfy `has` are a majority of the voters. During joint consensus,
-/// they must also be a majority of the next voters. The step may change the membership, so a quorum
-/// of either the old or the new membership counts.
+/// Whether the servers that satisfy `has` form a quorum of the membership before or after `step`.
+/// Joint consensus requires majorities of both the old and the new voters.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,

@@ -1,4 +1,4 @@
-//! Safety of Raft: the five properties of Figure 3 over whole runs, and supporting invariants.
+//! Raft's five safety properties (Figure 3 of the paper) over whole runs, and helper invariants.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -115,8 +115,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // Check the durability of responses in two cases. A set network without drops keeps every
-    // response for inspection. A buffered disk is the only kind that exposes an unforced write.
+    // Check the durability of responses in two cases. `NetworkKind::Set` without drops keeps every
+    // response for inspection. Only `Disk::Buffered` can expose a missing fsync.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -222,7 +222,6 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     properties
 }
 
-/// The servers that lead now, with their logs.
 pub(super) fn leaders<P: AnyRaft>(
     state: &ModelState<P>,
 ) -> impl Iterator<Item = (ProcessId, &State<Register>)> {
@@ -292,7 +291,7 @@ fn rounds_were_begun<P: AnyRaft>(
     leading(receiver).is_none_or(|(knows, leader)| knows.term != *term || *round <= leader.round)
 }
 
-/// A follower has confirmed a read, which still waits for the leader's first entry to be committed.
+/// Whether a read that a follower has confirmed still waits for the leader's first entry to commit.
 fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     leading(process).is_some_and(|(_, leader)| {
         let answered = leader.progress.iter().map(|progress| progress.round).max();

@@ -1,4 +1,4 @@
-//! Shows a server's role, vote and log in the Explorer, with the indices of Figure 2.
+//! Shows a server's role, vote and log in the Explorer. Names follow Figure 2 of the Raft paper.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Role, State, StateMachine};

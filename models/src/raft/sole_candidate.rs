@@ -23,7 +23,6 @@ properties! {
         title "Every server eventually commits the log of a leader that stays up";
 }
 
-/// The properties that apply under these parameters.
 pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let environment = &parameters.environment;
     let crashes_lose_messages = environment.network != NetworkKind::Set || !environment.recovery;
@@ -33,8 +32,8 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
-    // These features do not work with a single candidate. With the first two, a follower needs its
-    // own election timeout to give up on an old leader. A transfer makes a second server campaign.
+    // With `pre_vote` or `ignores_candidates`, a follower needs its own election timeout to give up
+    // on an old leader. A leadership transfer makes a second server campaign.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()
@@ -71,7 +70,7 @@ fn role<P: AnyRaft>(state: &ModelState<P>) -> Option<&Role<quorate::raft::Regist
     Some(&state.processes[CANDIDATE.index()].state()?.role)
 }
 
-/// Whether `CANDIDATE` is campaigning, or has a term left in which to campaign.
+/// True if `CANDIDATE` is campaigning or if its term is below the model's bound.
 fn may_win<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let term = state.processes[CANDIDATE.index()].durable.term;
     term < model.application().terms || matches!(role(state), Some(Role::Candidate { .. }))

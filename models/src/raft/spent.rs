@@ -7,7 +7,7 @@
 use quorate::protocol::ProcessId;
 use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 
-/// Whether `message` is a response that can no longer affect its receiver. `knows` is the
+/// Whether `message` is a *late* response, which can no longer affect its receiver. `knows` is the
 /// receiver's volatile state, and `term` is its durable term.
 ///
 /// A response is late if it has an earlier term. A response in the receiver's own term is late if

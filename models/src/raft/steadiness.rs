@@ -25,8 +25,8 @@ properties! {
         title "No candidate deposes a leader that a majority follows";
 }
 
-/// The liveness property. It requires a permanent partition, heartbeats and pre-vote. With one-way
-/// partitions, it holds only with CheckQuorum.
+/// Returns the property that a majority eventually has a leader, if the model has a permanent
+/// partition, accurate timers, heartbeats and pre-vote. One-way partitions also need `CheckQuorum`.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let stays = environment.partitions > 0 && !environment.heals;
@@ -44,7 +44,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
     })
 }
 
-/// The step property. It requires pre-vote and heartbeats, and no crashes.
+/// Returns the property that no candidate deposes a leader with a majority, if the model has
+/// pre-vote, heartbeats and accurate timers, and no crashes or leadership transfers.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
@@ -68,7 +69,7 @@ fn has_connected_majority<P: AnyRaft>(state: &ModelState<P>) -> bool {
     !state.cut.is_empty() && 2 * beyond.max(here) > state.processes.len()
 }
 
-/// The set of `leader` and those followers that have a two-way connection to it.
+/// Returns `leader` itself and each of its followers that has a two-way connection to it.
 fn followers<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: ProcessId) -> ProcessSet {
     let term = state.processes[leader.index()]
         .state()
@@ -85,9 +86,8 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// The leader that a majority follows, provided that no rival threatens it. A rival is a server
-/// that is in a later term, holds another server's vote or pre-vote, or may get one through a
-/// message in flight.
+/// Returns the leader that a majority follows, unless it has a rival. A rival is a server in a
+/// later term, or one that has a peer's vote or pre-vote or may get one from a message in flight.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

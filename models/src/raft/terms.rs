@@ -3,7 +3,7 @@
 //! Servers only compare and increment terms, so shifting all terms equally preserves behaviour. A
 //! message whose term is below every server's is permanently stale, so its exact term is
 //! irrelevant. The terms of entries are compared but never incremented, so only their order matters
-//! once all servers have left those terms.
+//! once every server has a higher term.
 //!
 //! Gaps between terms are preserved, because a gap determines how often a lagging server can
 //! campaign unsuccessfully before it overtakes another.
@@ -22,8 +22,8 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// Renumbers the terms of `state` canonically. The lowest numbers go to the entry terms that all
-/// servers have left, in order. All stale messages share the next number. The servers' current
+/// Renumbers the terms of `state` canonically. Log entries older than every server's current term
+/// get the lowest numbers, in order. All stale messages share the next number. The servers' current
 /// terms come after that.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
@@ -172,8 +172,7 @@ impl Terms {
     }
 }
 
-/// Collects the terms in a value, with their kinds. `visit` must apply the given renaming to the
-/// value. That renaming records each term and leaves it unchanged.
+/// Collects the terms that `visit` passes to its callback, with their kinds.
 fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
     let mut terms = BTreeSet::new();
     visit(&mut |kind, term| {
@@ -186,7 +185,7 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
 /// A mapping from terms to canonical terms.
 #[derive(Debug, Hash)]
 pub(super) struct Names {
-    /// The entry terms that are below every server's current term, in ascending order.
+    /// The terms of log entries older than every server's current term, in ascending order.
     past: Vec<Term>,
     /// The canonical value of each term from the lowest current term upwards.
     names: BTreeMap<Term, Term>,

@@ -1,4 +1,4 @@
-//! Leadership transfer (thesis §3.10): each transfer ends, and without faults it succeeds.
+//! Leadership transfer (Raft thesis, §3.10): each transfer ends, and without faults it succeeds.
 
 use quorate::raft::{Role, Timer};
 use quorate_checker::{Condition, Property};
@@ -29,8 +29,8 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     }
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
-    // A transfer must succeed if the leader waits for more heartbeats than there are lost messages.
-    // With accurate timers, each heartbeat waits for an empty network and resends what was lost.
+    // A transfer must succeed if the leader's timeout (`check_quorum` heartbeats) outlasts all
+    // drops. With accurate timers, a heartbeat fires on an empty network and resends lost messages.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;

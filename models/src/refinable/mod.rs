@@ -1,7 +1,7 @@
 //! The flag `--refinement`, which checks that the code follows its abstract protocol.
 //!
-//! [`quorate_proofs`] has the abstract protocols. Each model's `abstraction.rs` maps the steps of
-//! the code to their actions.
+//! [`quorate_proofs`] defines the abstract protocols. Each model's `abstraction.rs` maps the
+//! implementation's steps to abstract actions.
 
 use clap::{ArgAction, Args};
 use itertools::Itertools;
@@ -67,7 +67,7 @@ pub(crate) fn quorums(members: &[Element], size: usize) -> Vec<Element> {
         .collect()
 }
 
-/// Converts a term, an index or a ballot to an element of the abstract protocol.
+/// Narrows a term, an index or a ballot to the abstract protocol's integer type.
 pub(crate) fn number(number: u64) -> Element {
     Element::try_from(number).expect("the numbers of a model are small")
 }

@@ -17,8 +17,7 @@ pub(crate) struct Restarts {
 }
 
 impl Restarts {
-    /// Checks that the other parameters allow `--any-restarts`. `has_liveness` is true if they
-    /// enable a liveness property.
+    /// Rejects `--any-restarts` if it conflicts with other parameters or with a liveness property.
     pub(crate) fn validate(
         &self,
         framework: Framework,

@@ -63,13 +63,12 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether `node` would ignore a `Decision`. This matters for discarding the node's old
-    /// requests, because a peer that knows the chosen value answers even those with a `Decision`.
+    /// Whether `node` would ignore a `Decision`. Until then its old requests are not obsolete,
+    /// because a peer that knows the chosen value answers them with a `Decision`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
 
-    /// Whether the bound on rounds lets `node` begin another round of `decree`.
     fn permits_campaign(&self, node: ProcessId, decree: &Decree<Value>) -> bool {
         next_round(node, decree).is_none_or(|round| round <= self.rounds)
     }
@@ -260,7 +259,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
     }
 }
 
-/// The nodes in [`System`].
+/// The model: a [`System`] of register nodes and their clients.
 pub type Model<P> = System<P, Clients>;
 
 properties! {

@@ -11,8 +11,7 @@ use crate::mutant::{self, Bug, Mutated};
 use crate::register::Value;
 use crate::replication::Key;
 
-/// A mutant of the registers. The rule type is `()`, because only the underlying Paxos has rules
-/// that a mutant can replace.
+/// A mutant of the registers. `()` means that they have no `Rules` of their own to override.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
@@ -25,8 +24,7 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// If the step sends a message that matches `sends`, turns its forced writes into lazy ones. The
-/// message can then leave before the writes are durable.
+/// Lets a message that matches `sends` leave before the writes of the same step are durable.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {

@@ -91,8 +91,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// Whether the node's proposer has permanently left a phase of `ballot` (see [`has_passed`]).
-/// `progress` identifies the phase. Always true once the node has stored the chosen value.
+/// True if `node` has stored the chosen value, or if its proposer has permanently left the phase of
+/// `ballot` that `progress` matches (see [`has_passed`]).
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

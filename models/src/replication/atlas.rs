@@ -34,9 +34,9 @@ use super::write_once::entry::WriteOnce;
 pub struct Row {
     /// The object's name in JSON.
     pub name: &'static str,
-    /// The object's model.
+    /// The model that checks this replicated object.
     pub model: &'static dyn AnyReplication,
-    /// The instance that supplies the row's protocol and clients.
+    /// The name of the model instance that configures the protocol and its clients.
     pub instance: &'static str,
 }
 
@@ -46,7 +46,7 @@ impl Debug for Row {
     }
 }
 
-/// The replication techniques. See [`MODELS`](crate::catalogue::MODELS) for why this is a static.
+/// One model per replication technique. A static keeps dependent crates from recompiling them.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,
@@ -76,7 +76,6 @@ pub static ROWS: [Row; 22] = {
     rows
 };
 
-/// Pairs the object at this index of [`OBJECTS`] with its model.
 const fn row(index: usize) -> Row {
     let (name, _, technique, instance) = OBJECTS[index];
     let model = match technique {
@@ -95,8 +94,8 @@ const fn row(index: usize) -> Row {
     }
 }
 
-/// Builds the atlas table for an asynchronous network. The table has a row for each object of
-/// `model` that has a report in `checked`.
+/// Tabulates the guarantees of `model` on an asynchronous network, with a row for each replicated
+/// object that has a report in `checked`.
 pub fn lines(model: &str, checked: &[CheckReport]) -> Vec<AddedTable> {
     atlas_table::of_model(model, checked, &|instance| {
         let way = WAYS.iter().find(|way| way.name() == model);
@@ -199,7 +198,6 @@ impl AddedCommand for AtlasCommand {
     }
 }
 
-/// Pairs each report with its row in `ROWS`.
 fn named(reports: &[CheckReport]) -> impl Iterator<Item = (&'static Row, &CheckReport)> {
     ROWS.iter().zip(reports)
 }
@@ -230,7 +228,6 @@ impl Row {
         delays.expect("each row has an instance")
     }
 
-    /// Checks the object in an environment.
     fn check(&self, environment: &Surroundings) -> Result<CheckReport, UsageError> {
         let command = Command::new(self.model.name()).no_binary_name(true);
         let command = self.model.flags(command);
@@ -254,7 +251,6 @@ impl Row {
     }
 }
 
-/// The text above the tables of the page.
 const PREFACE: &str = "\
 # The atlas of consistency
 

@@ -1,4 +1,4 @@
-//! The objects and environments of the atlas, and the table of their verdicts.
+//! The atlas: tables of the guarantees that each replicated object provides in each environment.
 //!
 //! This module only formats existing reports, and runs no model. Both the `atlas` command and each
 //! model's own report use it.
@@ -18,7 +18,7 @@ use super::{
     log_based, operation_based, primary_backup, quorum, state_based, t_connected, write_once,
 };
 
-/// A replication technique. Each has one model.
+/// A replication technique.
 #[derive(Clone, Copy)]
 pub enum Technique {
     Primary,
@@ -47,8 +47,7 @@ impl Technique {
 
 pub const LOCAL_READS: &str = "local-reads";
 
-/// The objects of the atlas: a name for JSON, a title for people, a technique, and an instance of
-/// the technique's model.
+/// The replicated objects to compare, as (JSON name, display title, technique, model instance).
 pub const OBJECTS: [(&str, &str, Technique, &str); 22] = [
     ("one copy", "single copy", Primary, "one-copy"),
     (
@@ -170,7 +169,7 @@ pub fn title(name: &str) -> &str {
     object.map_or(name, |object| object.1)
 }
 
-/// An environment, in which all objects are checked.
+/// The network and timing assumptions under which the objects of one table are checked.
 pub struct Surroundings {
     /// The value of `environment` in JSON.
     pub name: &'static str,
@@ -183,7 +182,7 @@ pub struct Surroundings {
     /// An extra workload for the Raft log with local reads. It uses two registers, because
     /// sequential consistency can hold for each register and still fail for the pair.
     pub of_local_reads: &'static str,
-    /// Extra bounds for the write-once registers on Paxos.
+    /// Extra bounds for the write-once registers, which use single-decree Paxos.
     pub of_decrees: &'static str,
 }
 
@@ -233,8 +232,8 @@ pub struct Checked<'a> {
     pub report: &'a CheckReport,
 }
 
-/// Builds the atlas table for an asynchronous network. The table has a row for each object of
-/// `model` that has a report in `reports`. `delays` counts the message delays of an instance.
+/// Tabulates the guarantees of `model`'s replicated objects in an asynchronous network. Skips
+/// objects that have no report in `reports`. `delays` counts the message delays of an instance.
 pub fn of_model(
     model: &str,
     reports: &[CheckReport],
@@ -258,8 +257,7 @@ pub fn of_model(
     }]
 }
 
-/// Returns the consistency models whose verdict equals `holds`, omitting verdicts that follow from
-/// another one. This leaves the strongest models that hold, or the weakest that are violated.
+/// Returns the strongest satisfied consistency models if `holds`, else the weakest violated ones.
 fn extremes(
     report: &CheckReport,
     holds: bool,
@@ -340,14 +338,13 @@ fn verdict(report: &CheckReport, promise: Promise) -> String {
     }
 }
 
-/// The note below a table on a terminal.
 const LEGEND: &str = "\
 satisfies: the strongest models that hold; violates: the weakest that do not
 (n): steps in a shortest counterexample; –: none, or not checked
 *: with one order of writes for all sessions; LWW: last writer wins
 delays: message delays of a write and of a read";
 
-/// Tabulates the checks, one row each.
+/// Builds a table with one row for each entry of `checked`.
 pub fn table(heading: String, checked: &[Checked<'_>]) -> AddedTable {
     let row = |&Checked {
                    name,
@@ -451,7 +448,7 @@ struct Line<'a> {
     /// The length of a shortest counterexample for each violated guarantee. An undecided guarantee
     /// is listed with length 0.
     breaks: BTreeMap<&'static str, usize>,
-    /// The guarantees without a verdict.
+    /// The guarantees that were not checked, because they do not apply.
     not_defined: Vec<&'static str>,
     /// The reason for each entry of `not_defined`.
     reasons: BTreeMap<&'static str, &'static str>,

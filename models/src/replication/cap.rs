@@ -73,7 +73,7 @@ pub struct Attacks {
 }
 
 impl Attacks {
-    /// The number of attacks that violated `what`, and the length of the shortest such run.
+    /// The number of runs that violate the guarantee `what`, and the length of the shortest.
     fn given_up(&self, what: GivenUp) -> Option<(usize, usize)> {
         let shortest = self.run(what)?;
         Some((self.runs(what).count(), shortest.steps.len()))
@@ -138,8 +138,8 @@ struct AttacksLine<'a> {
 /// as a client waits.
 const ENDLESS: [&str; 2] = ["repeated-write-applied", "repeated-write-proposed"];
 
-/// Runs the CAP scenarios, and returns the results for the correct objects and for the mutants. The
-/// mutants include those of Raft, and write-once registers with a mutated Paxos rule.
+/// Runs every partition scenario (attack). Returns the results for the correct objects, then those
+/// for the mutants. The latter include Raft's mutants and write-once registers on a mutated Paxos.
 ///
 /// # Errors
 ///

@@ -14,7 +14,7 @@ use crate::presentation::properties;
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Disk, Process, System, SystemState, Timers};
 
-/// Replicated objects in an environment, with their clients.
+/// The model of protocol `P`, which replicates objects `O` for its clients.
 pub type Model<P, O = Registers> = System<P, Clients<O>>;
 
 properties! {
@@ -42,8 +42,8 @@ pub fn model<O: Object, P: Replicated<O>>(
     let promises = Promise::all().filter(|promise| {
         // Skip availability if immediate responses are expected, because they imply it.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // Skip the liveness of consensus protocols unless timers are accurate. Votes could split
-        // forever (`raft split-votes`), but the bound on terms would hide such runs.
+        // Consensus protocols (`terms > 0`) need accurate timers for a liveness check. Otherwise
+        // votes could split forever (`raft split-votes`), and the term bound would hide such runs.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;
@@ -111,7 +111,7 @@ fn condition<O: Object, P: Replicated<O>>(
     }
 }
 
-/// Whether request `ticket` is pending at `process`, or the response awaits a disk write.
+/// True if request `ticket` is pending at `process`, or if its response awaits a disk write.
 fn knows<O: Object, P: Replicated<O>>(process: &Process<P>, ticket: Ticket) -> bool {
     let is_response = |release: &Release<P>| match release {
         Release::Emit(output) => output.ticket == ticket,
@@ -122,7 +122,6 @@ fn knows<O: Object, P: Replicated<O>>(process: &Process<P>, ticket: Ticket) -> b
     state.is_some_and(|state| P::is_pending(state, ticket)) || held_back.any(is_response)
 }
 
-/// Whether all running processes have equal copies.
 fn are_equal<O: Object, P: Replicated<O>>(
     model: &Model<P, O>,
     state: &SystemState<P, Clients<O>>,
@@ -136,9 +135,9 @@ fn are_equal<O: Object, P: Replicated<O>>(
 /// Fairness: deliverable messages arrive, timers fire, disks flush, and allowed recoveries happen.
 fn fairness<O: Object, P: Replicated<O>>(scenario: &Scenario) -> Vec<Fairness<Model<P, O>>> {
     let environment = &scenario.environment;
-    // Consensus protocols (`terms > 0`) need strong fairness for timers. An accurate timer is
-    // disabled while any message is in flight, so every heartbeat disables it. Weak fairness would
-    // never force it to fire.
+    // Consensus protocols (`terms > 0`) need strong fairness for timers. Under `Timers::Accurate`,
+    // a timer is disabled while any message is in flight, so every heartbeat disables it. Weak
+    // fairness would never force it to fire.
     let strength = match scenario.terms {
         0 => Strength::Weak,
         _ => Strength::Strong,

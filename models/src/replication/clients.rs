@@ -19,18 +19,18 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, SystemState,
 };
 
-/// The application: clients that run one of the workloads.
+/// The clients of the replicated objects, which issue the operations of a workload.
 #[derive(Clone, Debug)]
 pub struct Clients<O = Registers> {
-    /// The kind of the objects.
+    /// The data type of the replicated objects, such as registers.
     pub objects: O,
     /// The possible workloads. Each run chooses one in its initial state.
     pub workloads: Vec<Workload>,
-    /// Whether obsolete messages are discarded.
+    /// Whether the search discards spent messages, which can no longer have any effect.
     pub forgets_spent: bool,
     /// Whether processes crash.
     pub crashes: bool,
-    /// The highest term in which a process may campaign until the last partition has healed.
+    /// The highest term in which a process may campaign while a partition exists or can still form.
     pub terms: u64,
     /// The number of additional terms that are allowed after the last partition has healed.
     pub terms_left: u64,
@@ -45,7 +45,7 @@ pub struct View<O: Object = Registers> {
     pub history: History<O::Asked, O::Told>,
     /// Maps each pending request, identified by process and ticket, to the client that sent it.
     pub waiting: BTreeMap<(ProcessId, Ticket), Session>,
-    /// The ticket of the last request to each process.
+    /// The id (ticket) of the most recent request to each process.
     pub tickets: BTreeMap<ProcessId, Ticket>,
     /// The consistency models that the history satisfies, computed when first needed.
     satisfied: Satisfied,
@@ -53,8 +53,8 @@ pub struct View<O: Object = Registers> {
 
 /// Caches which models of [`Consistency::ALL`] the history satisfies, one bit per model.
 ///
-/// Equality and hashing ignore the cache. A clone starts with an empty cache, because a view is
-/// cloned before its history is changed.
+/// Equality and hashing ignore the cache. A clone starts empty, because a `View` is cloned in order
+/// to change its history.
 #[derive(Default)]
 struct Satisfied(OnceLock<u32>);
 
@@ -80,7 +80,6 @@ impl Hash for Satisfied {
 const BUDGET: Budget = Budget { steps: 1 << 32 };
 
 impl<O: Object> View<O> {
-    /// The initial view of a workload.
     fn of(workload: usize) -> Self {
         Self {
             workload,
@@ -98,7 +97,7 @@ impl<O: Object> View<O> {
             let operations = self.history.operations();
             let models = Consistency::ALL.into_iter().enumerate();
             let satisfied = models.filter(|(_, model)| {
-                // A model that does not apply is recorded as `false`. Its bit is never read.
+                // An inapplicable consistency model is recorded as `false`. Its bit is never read.
                 let holds = satisfies(*model, &object, operations, BUDGET).unwrap_or(Some(false));
                 holds.expect("the history of a model is small")
             });
@@ -183,7 +182,7 @@ impl<O: Object> Clients<O> {
     }
 }
 
-/// The client that owns a ticket, given all clients of the process.
+/// The client that `ticket` belongs to. A process's tickets go round-robin to its `clients`.
 fn owner(clients: &[Session], ticket: Ticket) -> Session {
     clients[(ticket - 1) as usize % clients.len()]
 }
@@ -319,8 +318,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
     }
 
-    /// Limits campaigns to [`Clients::terms`] while the network can still partition, so that a
-    /// minority cannot use up the terms that later elections need.
+    /// Blocks a timer that would start an election above [`Clients::terms`] while a partition
+    /// exists or can still form. Otherwise a minority could use up the terms of later elections.
     fn withholds(
         &self,
         environment: &Environment,
@@ -336,8 +335,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A message that belongs to a client request can be obsolete only after the client has
-    /// submitted that request.
+    /// False if the message belongs to a request that no client has submitted yet. Such a message
+    /// must not be discarded as obsolete.
     fn is_past_for_view(&self, _: usize, envelope: &Envelope<P::Message>, view: &View<O>) -> bool {
         P::request_of(envelope).is_none_or(|(process, ticket)| {
             let last = view.tickets.get(&process);

@@ -30,14 +30,12 @@ impl Visitor for ToAttack {
     }
 }
 
-/// One object, to which the adversary writes once.
 #[derive(Clone, Copy, Debug)]
 struct OneObject<O>(O);
 
 const KEY: Key = 'x';
 
 impl<O: Object, P: Replicated<O>> Served<P> for OneObject<O> {
-    /// Every process accepts both reads and writes.
     fn takes(&self, _: &P, _: ProcessId, _: Access) -> bool {
         true
     }

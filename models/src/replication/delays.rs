@@ -14,12 +14,12 @@ use super::workload::{Action, Client, Workload};
 use crate::cost::{Counted, cost_when};
 use crate::system::SystemState;
 
-/// The latency of operations in message delays, at the slowest process that a client can use.
+/// The latency of operations in message delays, maximised over the processes that serve clients.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Delays {
-    /// The delays of a write.
+    /// The latency of a write.
     pub write: usize,
-    /// The delays of a read.
+    /// The latency of a read.
     pub read: usize,
 }
 

@@ -1,4 +1,4 @@
-//! The command-line entry that all models of replicated objects share.
+//! Connects the models of replicated objects to the command line.
 
 use itertools::Itertools;
 use quorate_checker::Options;
@@ -21,7 +21,7 @@ use crate::entry::{ACCURATE, in_system};
 
 pub use super::interface::{ModelParameters, Replication, Visitor};
 
-/// The catalogue entry of one replication technique.
+/// Makes the replication protocol `R` available as a model on the command line.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicationEntry<R>(pub R);
 
@@ -44,16 +44,17 @@ impl Visitor for ToCheck {
     }
 }
 
-/// The type-erased catalogue entry of a replication technique.
+/// A type-erased `ReplicationEntry`.
 pub trait AnyReplication: Entry {
-    /// Runs every attack on an instance's protocol, or on the named mutant in that instance.
+    /// Looks for a loss of availability or linearizability with each writer, reader and network
+    /// partition. Tests the protocol of `instance`, or its `mutant` if one is given.
     ///
     /// # Errors
     ///
     /// If there is no such instance.
     fn attack(&self, instance: &str, mutant: Option<&str>) -> Result<Vec<Attack>, UsageError>;
 
-    /// The message delays of the protocol of an instance.
+    /// The read and write latency of the protocol of `instance`, in message delays.
     ///
     /// # Errors
     ///

@@ -46,8 +46,8 @@ pub type Value = u8;
 
 /// The index of the rule that discards a message once its client request has finished.
 pub const BY_REQUEST: usize = 0;
-/// The index of the rule that discards a message once it carries no news about any replica's copy.
-/// The rule is used only in models without crashes, because a crash can make old news useful again.
+/// The index of the rule that discards a message once its information about replicas is already
+/// known. Only models without crashes use the rule, because a crash can erase that knowledge.
 pub const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
@@ -93,17 +93,17 @@ pub trait Replicated<O: Object>:
     /// The facts that the Explorer shows for a running process. See [`Application::facts`].
     fn facts(&self, me: ProcessId, state: &Self::State, durable: &Self::Durable) -> Vec<Fact>;
 
-    /// The term of the campaign that this timer would start, if any.
+    /// The term of the election that this timer would start, if any.
     fn campaign(_me: ProcessId, _state: &Self::State, _timer: &Self::Timer) -> Option<u64> {
         None
     }
 
-    /// Whether the message carries a write to a replica. `features.txt` calls this test `update`.
+    /// Whether the message carries a write to a replica (an `update` step in `features.txt`).
     fn is_update(_message: &Self::Message) -> bool {
         false
     }
 
-    /// Whether the timer starts a hinted handoff. `features.txt` calls this test `handoff`.
+    /// Whether the timer starts a hinted handoff (a `handoff` step in `features.txt`).
     fn is_handoff(_timer: &Self::Timer) -> bool {
         false
     }

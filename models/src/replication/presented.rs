@@ -1,4 +1,4 @@
-//! The parts of a presentation that all replicated objects share.
+//! The display settings that all replication models share.
 
 use itertools::Itertools;
 use quorate_checker::explorer::About;
@@ -10,12 +10,12 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, Sizes, TERMS, T
 
 pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
 
-/// Read/write registers allow more operations per client in the Explorer than other objects,
-/// because their histories are quick to check.
+/// The number of operations per client on read/write registers in the Explorer. It exceeds
+/// `OPERATIONS`, because register histories are quick to check.
 const REGISTER_OPERATIONS: usize = 64;
 
-/// Builds a replication protocol's presentation. Besides `flags`, it has the flags of
-/// [`Scenario`](super::scenario::Scenario), the text of the bounds, and the Explorer's settings.
+/// Builds a replication model's display settings. The flags of
+/// [`Scenario`](super::scenario::Scenario) are added to `flags`.
 pub(super) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],

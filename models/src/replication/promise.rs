@@ -13,7 +13,7 @@ use crate::presentation::Title;
 /// A guarantee that a replicated object may provide.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Promise {
-    /// The histories of clients satisfy this model.
+    /// Every client history satisfies this consistency model.
     Consistency(Consistency),
     /// Each request at a process that stays up eventually gets a response.
     Available,

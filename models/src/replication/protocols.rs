@@ -1,4 +1,4 @@
-//! The names, mutants, constructors and presentations of the seven replication protocols.
+//! Implements `Replication` for each of the seven replication protocols.
 
 use quorate::paxos;
 use quorate::protocol::Protocol;
@@ -219,9 +219,9 @@ fn show_state_based<V: Visitor>(
     }
 }
 
-/// Returns the named mutant's replacement rules, for use with a CRDT other than a set.
+/// Returns the named mutant's faulty rules, for use with a CRDT other than a set.
 ///
-/// Fails if the mutant does not replace a rule, because all other kinds of bug work only with sets.
+/// Fails unless the bug is a `Bug::Rule`, because the other kinds are implemented only for sets.
 fn wrong_rules<R: Copy, P: Protocol>(
     name: Option<&str>,
     mutants: &'static [Mutant<R, P>],

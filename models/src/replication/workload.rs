@@ -33,10 +33,9 @@ pub enum Action {
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds to a counter. The field numbers this update from 1, and determines a unique amount.
+    /// Adds a unique power of two to a counter. The field is the update's sequence number, from 1.
     Increase(Value),
-    /// Subtracts from a counter. The field numbers this update from 1, and determines a unique
-    /// amount.
+    /// Subtracts from a counter. The field determines the amount, as in `Increase`.
     Decrease(Value),
     /// Adds an element to a set.
     Add(char),

@@ -11,7 +11,7 @@ pub(super) enum Action {
     Deliver(ProcessId, ProcessId),
     Heartbeat(ProcessId),
     Campaign(ProcessId),
-    /// A caller sends its current change to this leader.
+    /// An operator or a joining node requests a membership change from this leader.
     Request(Caller, ProcessId),
     Start(ProcessId),
     Heal,
@@ -23,8 +23,7 @@ pub(super) enum Action {
     Relocate,
 }
 
-/// The kind and description of `action`. `message` names the delivered message, and `change`
-/// describes the requested change. Each is used only if the action is of that kind.
+/// The kind and text of `action`. Only `Deliver` uses `message`, and only `Request` uses `change`.
 pub(super) fn describe(action: Action, message: &str, change: &str) -> (ActionKind, String) {
     let at = |kind, node: ProcessId, verb: &str| (kind, format!("node {} {verb}", node.0));
     match action {

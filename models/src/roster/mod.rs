@@ -1,8 +1,8 @@
-//! The members of a Raft cluster, as operators change them: [`quorate::roster`] with the Raft core.
+//! Models operators who change a Raft cluster's membership through [`quorate::roster`].
 //!
 //! Each node runs the [`Peering`](quorate::roster::Peering), the
 //! [`Coordinator`](quorate::roster::Coordinator) and the Raft server of a real node, with all
-//! extensions. Addresses and disks decide which connections exist, and messages need a connection.
+//! extensions. Messages need a connection, which depends on the nodes' addresses and stored state.
 //!
 //! The model makes three assumptions that [`membership`](crate::membership) does not. First, disk
 //! writes are atomic. Second, nodes connect as soon as they can. Third, timers are accurate: they

@@ -74,8 +74,7 @@ impl Rules for KeepsOldConnections {
         made.peer_address == now.peer_address
     }
 
-    /// Also skips the confirmation of address changes. Otherwise a leader would wait until its own
-    /// new address is confirmed, which would hide this bug.
+    /// The leader must not wait for its new address to be confirmed, or this bug stays hidden.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -88,8 +87,7 @@ impl Rules for CountsOutbound {
         has_outbound
     }
 
-    /// Also skips the confirmation of address changes. Otherwise a leader would wait until its own
-    /// new address is confirmed, which would hide this bug.
+    /// The leader must not wait for its new address to be confirmed, or this bug stays hidden.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -136,7 +134,7 @@ impl raft::Rules for NeverPromotes {
     }
 }
 
-/// The name, the summary, the property, the instance and the bug of each mutant.
+/// A mutant: (name, summary, violated property, instance to check, bug).
 type Row = (&'static str, &'static str, &'static str, &'static str, Bug);
 
 #[rustfmt::skip]

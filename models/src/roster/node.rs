@@ -8,14 +8,14 @@ use quorate::roster::{Address, Coordinator, Incarnation, Peering, Relocation, Ro
 
 use super::machine::{Machine, Server};
 
-/// The sender of a request for a change.
+/// The sender of a request to change the membership.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(super) enum Caller {
     /// The operator who makes the `--before` changes while the initial state is built.
     Preparation,
     /// The operator with this number.
     Operator(usize),
-    /// A node that registers its disk.
+    /// A new node that requests to join with its disk id.
     Joiner(ProcessId),
 }
 
@@ -28,7 +28,7 @@ pub(super) enum Host {
     Stopped(Store),
     Running(Process),
     /// The node never runs again. It was removed, was refused by the cluster, or stopped itself
-    /// because a peer knows it by another disk.
+    /// because a peer has recorded a different disk id for it.
     Retired,
 }
 
@@ -80,7 +80,7 @@ impl Outside<Server> for Sent {
     fn cancel_timer(&mut self, _: Timer) {}
 }
 
-/// The input that proposes a write, or an update of the members.
+/// The input that proposes a write (`Ok`) or a membership update (`Err`).
 pub(super) fn propose(command: Result<u8, Update>) -> Input<Server> {
     let origin = None;
     Input::Submit(Request::Propose(vec![Proposal::Command {
@@ -114,7 +114,7 @@ impl Process {
         sent
     }
 
-    /// The contents of the node's directory.
+    /// The node's persistent state.
     pub(super) fn store(&self, server: &Server) -> Store {
         Store {
             disk: self.peering.disk().clone(),

@@ -9,7 +9,7 @@ use quorate::roster::{Address, Change};
 use serde::Serialize;
 use serde_json::Value;
 
-/// The number of ids that a cluster of the model can use.
+/// The maximum number of node ids, including those of added nodes.
 pub(super) const IDS: usize = 5;
 
 /// The parameters of a model. Nodes are numbered from 0, as in `quorate member`.
@@ -141,7 +141,7 @@ fn id(text: &str) -> Result<ProcessId, String> {
     id.ok_or_else(|| format!("{text:?} is not a node: use an id from 0 to {}", IDS - 1))
 }
 
-/// Parses a change. `number` makes the change's address unique.
+/// Parses a membership change. `number` gives any new node address a unique port.
 fn change(text: &str, number: u16) -> Result<Change, String> {
     let (rest, place) = match text.rsplit_once(':') {
         Some((rest, "new")) => (rest, Some(Place::New.address(number))),
@@ -211,7 +211,7 @@ impl Parameters {
 
 const CHANGES_MAX: u16 = 8;
 
-/// The bounds of an instance in words.
+/// Describes the bounds of an instance.
 pub(super) fn bounds(parameters: &Value) -> String {
     let text = |name: &str, label: &str| {
         let text = parameters[name].as_str().filter(|text| *text != NONE)?;

@@ -129,8 +129,8 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The memberships that are in effect or may take effect. These are the committed membership and
-/// the latest membership of each node whose log goes beyond the committed roster.
+/// The memberships that are in effect or may take effect: the committed one, and the last one in
+/// each log that has uncommitted roster updates.
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
@@ -158,7 +158,7 @@ fn voters_have_data(model: &Cluster, world: &World) -> bool {
     let voters = memberships(model, world).map(|membership| membership.voting());
     let voters = voters.fold(ProcessSet::default(), ProcessSet::either);
     let added = voters.without(model.first.first).iter();
-    // A wiped node is exempt as long as the cluster refuses its new disk.
+    // Skip a node whose disk was wiped, unless the roster has registered its new disk.
     let is_accepted = |node: &ProcessId| world.roster.disk(*node) == Some(&world.new_disk(*node));
     added.filter(is_accepted).all(|node| {
         let stored = match world.host(node) {
@@ -179,7 +179,7 @@ fn addresses_are_usable(_: &Cluster, world: &World) -> bool {
     Published.has_quorum(world.roster.membership, Purpose::Election, usable)
 }
 
-/// The running members that have their original disks and listen on their addresses in the roster.
+/// The running members that were not wiped, and that listen on the address listed in the roster.
 fn reachable(world: &World) -> ProcessSet {
     let up = world.originals();
     let up = up.filter(|(node, it)| world.roster.address(*node) == Some(&it.listens_at));

@@ -69,7 +69,7 @@ impl Shows<Cluster> for InWords {
     }
 }
 
-/// The final state of a counterexample in a terminal.
+/// The command line prints the final state of a counterexample in this format.
 impl Debug for World {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "roster {}", roster(&self.roster))?;

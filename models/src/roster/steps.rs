@@ -14,9 +14,7 @@ use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
 use super::world::{Client, Cluster, Faults, World, ids, intern};
 
-/// The step limit for each stage of building the initial state. A stage normally ends when all
-/// nodes are idle, but nodes that cannot reach each other never become idle. The stage then ends at
-/// this limit.
+/// The step limit for `prepare`, because nodes that cannot reach each other never become idle.
 const PREPARATION_MAX: usize = 1 << 12;
 
 impl Model for Cluster {
@@ -130,9 +128,9 @@ impl Cluster {
         }
     }
 
-    /// Whether a wiped node starts without asking the leader to admit it. It does so with
-    /// `--forced`, or if it founded the cluster alone. If there were several founders, a wiped
-    /// founder fails the start-up handshake with the others and never runs.
+    /// True if `node` has lost its disk and restarts without asking the leader to admit it. This
+    /// needs `--forced`, or that the node was the only initial member. With several initial
+    /// members, the node fails the start-up handshake with the others and never runs.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -187,7 +185,6 @@ impl Cluster {
             || (self.rules).trusts(&disks(&self.first), &disks(process.peering.roster()))
     }
 
-    /// The change that a caller requests now.
     pub(super) fn change_of(&self, world: &World, caller: Caller) -> Change {
         match caller {
             Caller::Preparation => self.scenario.before[world.prepared].clone(),
@@ -263,8 +260,8 @@ impl Cluster {
         self.send(world, node, sent.unwrap_or_default());
     }
 
-    /// Fires the election timer of `candidate`. The minimum election timeout always expires
-    /// earlier, so it is fired first at every follower that has lost contact with its leader.
+    /// Fires the election timer of `candidate`. The minimum election timeout (`Timer::Heartbeat`)
+    /// is shorter, so it fires first, at every follower that has lost contact with its leader.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();

@@ -45,7 +45,7 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The latest committed roster. While a relocation is pending, it has the new addresses.
+    /// The latest committed roster, but with the new addresses from a pending `relocation`.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.
@@ -53,7 +53,7 @@ pub(super) struct World {
     pub(super) has_accepted: bool,
     /// Whether an operator was told of a new address before a majority had stored it.
     pub(super) has_reported_early: bool,
-    /// The number of changes in `--before` that were accepted.
+    /// The number of membership changes accepted during setup (`--before`).
     pub(super) prepared: usize,
     pub(super) client: Client,
     /// For each node, the writes that were acknowledged before it joined.
@@ -64,9 +64,9 @@ pub(super) struct World {
 /// A one-way connection from the dialling node to the listening node.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(super) struct Connection {
-    /// The route according to the dialling node.
+    /// The addresses of both ends, according to the dialling node.
     pub(super) outbound: Route,
-    /// The route according to the listening node.
+    /// The addresses of both ends, according to the listening node.
     pub(super) inbound: Route,
     pub(super) messages: Vec<Message<Machine>>,
 }
@@ -74,7 +74,7 @@ pub(super) struct Connection {
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(super) struct Client {
     pub(super) writes: u8,
-    /// The leader that owes a response to the latest write, and its term.
+    /// The id and term of the leader that has yet to answer the client's last write.
     pub(super) waits_for: Option<(ProcessId, Term)>,
     pub(super) acknowledged: Written,
     /// The term of the latest acknowledgement.
@@ -83,7 +83,7 @@ pub(super) struct Client {
     pub(super) has_forked: bool,
 }
 
-/// The faults and other limited events so far.
+/// The faults, snapshots and address changes so far. The model bounds each of them.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(super) struct Faults {
     pub(super) crashes: u8,
@@ -112,7 +112,7 @@ impl World {
         ids().filter_map(|node| Some((node, self.process(node)?)))
     }
 
-    /// The processes that still have the disks with which they joined.
+    /// The running processes whose disks have never been wiped.
     pub(super) fn originals(&self) -> impl Iterator<Item = (ProcessId, &Process)> {
         self.processes()
             .filter(|(node, _)| self.faults.wiped != Some(*node))
@@ -175,7 +175,6 @@ impl Cluster {
         world.hosts[node.index()] = intern(&self.hosts, host);
     }
 
-    /// Changes a process, if the node runs.
     pub(super) fn update<T>(
         &self,
         world: &mut World,

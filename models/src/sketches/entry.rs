@@ -1,4 +1,4 @@
-//! Declares how the sketches are built, checked and presented.
+//! Declares how the textbook protocol sketches are built, checked and presented.
 
 use quorate_checker::entry::MutantSummary;
 use quorate_checker::explorer::About;
@@ -21,7 +21,7 @@ static INSTANCES: Instances<Parameters> = Instances::by("", |_| {
         .collect()
 });
 
-/// The models of the sketches.
+/// The models of the textbook protocol sketches.
 #[derive(Clone, Copy, Debug)]
 pub struct SketchesEntry;
 
@@ -90,7 +90,7 @@ impl Declaration for SketchesEntry {
     }
 
     fn free_play(_: &About, parameters: &Value) -> FreePlay {
-        // Keep the bounds on rounds and values small, because each one adds an action to a state.
+        // Keep these bounds small, because every extra round or value adds an enabled action.
         let (fixed, limits) = match &parameters["sketch"] {
             sketch if sketch.get("raft").is_some() => (
                 format!("--rounds {REQUESTS} --values {OPERATIONS}"),

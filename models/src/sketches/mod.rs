@@ -33,7 +33,7 @@ use parameters::Parameters;
 pub trait Sketch: Sized {
     /// The state of a process.
     type State: Clone + Debug + Eq + Hash;
-    /// A message: a call, or its answer.
+    /// An RPC request or response.
     type Message: Data;
     /// A timer of a process.
     type Timer: Data;
@@ -199,8 +199,8 @@ impl<S: Sketch> Protocol for Volatile<S> {
     }
 }
 
-/// Builds a sketch's model, with its properties and their expected verdicts. Fair runs deliver each
-/// message that is not lost, and recover each process that may recover.
+/// Builds a sketch's model, with its properties and their expected verdicts. Fairness is assumed
+/// for deliveries, and for recoveries if the environment allows them.
 fn claimed<S, A>(
     parameters: &Parameters,
     sketch: S,

@@ -1,4 +1,4 @@
-//! The parameters of the sketches, and the interpretations of each sketch.
+//! The parameters of the textbook protocol sketches, including how to read their ambiguous parts.
 
 use clap::{ArgAction, Args};
 use serde::Serialize;
@@ -16,7 +16,7 @@ pub enum Participants {
     Voting,
 }
 
-/// Two interpretations of `peers`. A node needs the votes of more than half of its peers.
+/// Two interpretations of `peers` in the Raft sketch, where a majority of `peers` elects a leader.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Peers {
@@ -91,7 +91,6 @@ impl Parameters {
         }
     }
 
-    /// The number of processes.
     fn processes(&self) -> u32 {
         let others = match self.sketch {
             Which::TwoPhaseCommit(_) => 1,

@@ -1,6 +1,6 @@
-//! A sketch of Paxos. An acceptor stores one number, and rejects any Prepare or Accept whose ballot
-//! is not higher. A promise returns the accepted value without its ballot. A proposer may propose
-//! its own value or any returned value, because no rule restricts the choice.
+//! A simplified textbook sketch of Paxos. An acceptor stores one ballot, and rejects any Prepare or
+//! Accept whose ballot is not higher. A promise returns the accepted value without its ballot. A
+//! proposer may propose its own value or any returned value, because no rule restricts the choice.
 //!
 //! Rejections are not sent, since no rule of the sketch reacts to them.
 
@@ -27,14 +27,14 @@ use crate::paxos::properties::{
 };
 use crate::system::{Action, Application, NetworkKind, Process, System, SystemState};
 
-/// The sketch.
+/// A simplified textbook version of Paxos.
 #[derive(Clone, Copy, Debug)]
 pub struct Paxos {
     /// The number of proposers. Their ids start at 0.
     pub proposers: u16,
     /// The number of acceptors. Their ids follow the proposers' ids.
     pub acceptors: u16,
-    /// Whether an acceptor compares requests with its accepted or its promised ballot.
+    /// Selects the ballot that an acceptor stores: the last accepted or the last promised.
     pub compares: Compares,
 }
 
@@ -69,7 +69,7 @@ pub enum Proposer {
 /// The state of an acceptor.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Acceptor {
-    /// The ballot with which the acceptor compares requests.
+    /// The acceptor rejects any request whose ballot is not higher than this one.
     pub number: Option<Ballot>,
     /// The accepted value.
     pub accepted: Option<Value>,
@@ -102,12 +102,12 @@ impl Debug for State {
     }
 }
 
-/// A message: a call, or its answer.
+/// A proposer's request or an acceptor's response.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
     /// Requests a promise for this ballot.
     Prepare(Ballot),
-    /// Promises this ballot; returns the accepted value.
+    /// Promises this ballot, and carries the previously accepted value, if any.
     Promise(Ballot, Option<Value>),
     /// Requests that this value is accepted.
     Accept(Ballot, Value),
@@ -118,7 +118,7 @@ pub enum Message {
 /// A request of the application to a proposer.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Request {
-    /// Prepare a ballot of this round.
+    /// Starts phase 1 with the proposer's ballot for this round number.
     Prepare(u64),
     /// Proposes this value. The sketch allows the proposer's own value or any value returned in a
     /// promise. Other values are ignored.
@@ -322,7 +322,7 @@ impl Sketch for Paxos {
     }
 }
 
-/// The application. It lets each proposer prepare once a round, and chooses the value to propose.
+/// The application. It starts each proposer's rounds, and picks the values to propose.
 #[derive(Clone, Copy, Debug)]
 pub struct Clients {
     proposers: u16,
@@ -374,11 +374,11 @@ impl Application<Processes> for Clients {
     }
 }
 
-/// The sketch in an environment.
+/// The model of the simplified Paxos and its clients.
 pub type Model = System<Processes, Clients>;
 type ModelState = SystemState<Processes, Clients>;
 
-/// Builds the sketch's model, with the properties of the real protocol.
+/// Builds the model of the simplified Paxos, with the properties that real Paxos guarantees.
 pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
     let sketch = Paxos {
         proposers: parameters.values.into(),
@@ -438,8 +438,8 @@ pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
     claimed(parameters, sketch, application, properties)
 }
 
-/// The proposals in the network's `Accept` messages. On a set network these are all proposals ever
-/// made, because delivery does not remove a message.
+/// The proposals in the network's `Accept` messages. Under `NetworkKind::Set` these are all
+/// proposals ever made, because delivery does not remove a message.
 fn proposed(state: &ModelState) -> BTreeSet<(Ballot, Value)> {
     let sent = state.network.in_flight();
     let accepts = sent.filter_map(|envelope| match envelope.message {
@@ -493,8 +493,8 @@ fn promises_grow(_: &Model, state: &ModelState, _: &Action<Processes>, next: &Mo
     })
 }
 
-/// Whether every response in flight is backed by durable state. The sketch persists nothing, so any
-/// `Promise` or `Accepted` is a violation.
+/// True if no `Promise` or `Accepted` is in flight. An acceptor must persist its state before it
+/// responds, but this version of Paxos persists nothing, so any response is a violation.
 fn answers_nothing(_: &Model, state: &ModelState) -> bool {
     state.network.in_flight().all(|envelope| {
         !matches!(

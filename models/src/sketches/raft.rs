@@ -1,4 +1,4 @@
-//! A sketch of Raft.
+//! A sketch of Raft: a flawed one-page version from a textbook.
 //!
 //! A node that times out asks its peers for votes, one at a time. With enough votes, it becomes
 //! leader and sends its whole log once.
@@ -30,7 +30,7 @@ use crate::raft::properties::{
 use crate::system::scoped::{self, All, Any, without_network};
 use crate::system::{Application, Envelope, Process, System, SystemState};
 
-/// The sketch.
+/// The textbook's version of Raft.
 #[derive(Clone, Copy, Debug)]
 pub struct Raft {
     /// The number of nodes.
@@ -62,7 +62,7 @@ pub enum Role {
     Leader,
 }
 
-/// A pending call, with the index of the called peer.
+/// An RPC that awaits its response.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Call {
     /// A call of `vote`.
@@ -90,13 +90,13 @@ pub struct State {
     pub voted_for: Option<ProcessId>,
     /// The node's log.
     pub log: Vec<Entry>,
-    /// The pending call.
+    /// The RPC that awaits its response.
     pub call: Option<Call>,
-    /// The id of the node's latest call.
+    /// The id of the last RPC that the node sent.
     pub last: CallId,
 }
 
-/// A call of a peer's method, or its answer.
+/// An RPC request or response.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub enum Message {
     /// A call of `vote`.
@@ -368,7 +368,7 @@ impl Application<Nodes> for Clients {
     }
 }
 
-/// The sketch in an environment.
+/// The whole system: the nodes, their clients and the network.
 pub type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
@@ -427,8 +427,8 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
     state.view.leaders.iter().map(|(term, _)| term).all_unique()
 }
 
-/// Whether the message is backed by durable state. The sketch persists nothing, so any response
-/// that reports a granted vote or a replaced log is a violation.
+/// False if the message acknowledges a vote or a log. Raft must persist both before it responds,
+/// but the sketch persists nothing.
 fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
     !matches!(
         envelope.message,

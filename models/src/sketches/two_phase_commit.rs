@@ -1,6 +1,6 @@
-//! A sketch of two-phase commit. A coordinator calls `prepare` of each participant in turn. At the
-//! first refusal it calls `rollback` of all participants, including those that it has not asked;
-//! otherwise it calls `commit` of each in turn. There is no log, no timeout and no retry.
+//! A simplified textbook sketch of two-phase commit, without a log, timeouts or retries. The
+//! coordinator calls `prepare` on each participant in turn. At the first No vote it calls
+//! `rollback` on all of them, even those not yet asked. Otherwise it calls `commit` on each.
 
 use std::fmt::{self, Debug};
 
@@ -21,7 +21,7 @@ use crate::system::{Application, System, SystemState};
 use crate::two_phase_commit::liveness::IN_DOUBT_DECIDES;
 use crate::two_phase_commit::properties::{COMMITTED_NEVER_PREPARED, NO_ABORT_WITHOUT_CAUSE};
 
-/// The sketch.
+/// A simplified textbook version of two-phase commit.
 #[derive(Clone, Copy, Debug)]
 pub struct TwoPhaseCommit {
     /// The number of participants.
@@ -35,9 +35,9 @@ pub struct TwoPhaseCommit {
 pub enum Method {
     /// Returns the participant's vote.
     Prepare,
-    /// Returns nothing.
+    /// Commits the transaction.
     Commit,
-    /// Returns nothing.
+    /// Aborts the transaction.
     Rollback,
 }
 
@@ -46,13 +46,13 @@ pub enum Method {
 pub enum Coordinator {
     /// No call of `commit` is in progress.
     Idle,
-    /// A method of a participant has not returned yet.
+    /// The coordinator is waiting for a participant's response.
     Calling {
         /// The number of the application's commit attempt, counted from 1.
         number: u8,
         /// The method.
         method: Method,
-        /// The participant.
+        /// The participant that was called.
         of: ProcessId,
     },
 }
@@ -139,7 +139,7 @@ impl TwoPhaseCommit {
         (1..=self.participants).map(ProcessId)
     }
 
-    /// Calls participant `of`. After the last participant, begins the next phase or returns.
+    /// Calls `method` on participant `of`. If there is no such participant, ends the phase.
     fn call(
         &self,
         coordinator: &mut Coordinator,
@@ -345,7 +345,7 @@ fn told(view: &View) -> Told {
     told.copied().unwrap_or_default()
 }
 
-/// The sketch in an environment.
+/// The model of the simplified two-phase commit and its application.
 pub type Model = System<Processes, Caller>;
 type ModelState = SystemState<Processes, Caller>;
 
@@ -360,7 +360,7 @@ fn participant(case: usize) -> ProcessId {
     ProcessId(case as u16 + 1)
 }
 
-/// Builds the sketch's model, with the properties of the real protocol.
+/// Builds the model, with the properties that real two-phase commit guarantees.
 pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
     let sketch = TwoPhaseCommit {
         participants: parameters.members,
@@ -396,7 +396,7 @@ pub fn model(parameters: &Parameters, reading: Participants) -> Claimed<Model> {
             Condition::sometimes(|_, state: &ModelState| commits(&state.view)),
         ),
     ];
-    // Participants with empty methods never vote Yes, so this property would be vacuous for them.
+    // This property would be vacuous under `Participants::Empty`, where no participant votes Yes.
     if reading == Participants::Voting {
         let decides = Condition::leads_to(
             usize::from(parameters.members),
@@ -437,7 +437,7 @@ fn committed_never_prepared(_: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Every running participant that has voted Yes and is undecided still has its work.
+/// No running participant forgets the transaction between its Yes vote and its decision.
 fn can_still_commit(_: &Model, state: &ModelState) -> bool {
     let told = told(&state.view);
     state.live().all(|(id, knows)| {

@@ -25,7 +25,7 @@ use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Titles};
 use crate::{atomic_commit, cost};
 
-/// The correct rules. They have the same type as a mutant's, so generic code is compiled once.
+/// The unmutated rules. Mutants are also `&dyn Rules`, so generic code is compiled only once.
 const PUBLISHED: &dyn Rules = &Published;
 
 /// The models of three-phase commit.

@@ -15,10 +15,10 @@ mod shown;
 use parameters::Parameters;
 use properties::AnyThreePhaseCommit;
 
-/// The protocol's processes in [`System`].
+/// A [`System`] that runs the protocol `P` and its clients.
 pub type Model<P> = System<P, Clients>;
 
-/// The application that these parameters describe.
+/// Builds the clients from the parameters.
 pub fn clients(parameters: &Parameters) -> Clients {
     Clients {
         participants: parameters.participants,

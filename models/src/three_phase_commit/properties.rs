@@ -1,7 +1,7 @@
 //! Properties of three-phase commit. The protocol is atomic and non-blocking if failures can be
-//! distinguished from delays. Other environments have expected violations.
+//! distinguished from delays. Otherwise, violations are expected.
 //!
-//! Conditions are those of Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
+//! The properties follow Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
 //! Database Systems*, 1987, §7.3 and §7.5.
 
 use quorate::protocol::ProcessId;
@@ -99,8 +99,8 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // Skip stability if agreement may fail and a crash can lose unforced records. A process could
-    // then abort, lose its unforced abort record in a crash, and commit after recovery.
+    // Skip `STABILITY` (decisions are final) if agreement may fail and a crash can lose unforced
+    // records. A process could then abort, lose its abort record, and commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
             STABILITY,
@@ -269,7 +269,7 @@ fn is_atomic(parameters: &Parameters) -> Option<bool> {
         OnFailure::DecideAlone if errs => Some(false),
         OnFailure::DecideAlone if !crashes => Some(true),
         // Atomicity fails only if a crash interrupts a broadcast, so that one participant gets the
-        // message and another does not. That cannot happen on a set network.
+        // message and another does not. That cannot happen with `NetworkKind::Set`.
         OnFailure::DecideAlone => {
             let is_cut_short = environment.network != NetworkKind::Set;
             let is_noticed = environment.timers == Timers::Accurate;
@@ -317,7 +317,7 @@ pub fn none_uncertain<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P
     })
 }
 
-/// Checks that a participant votes Yes on a transaction only if it was working on that transaction.
+/// Checks that a participant votes Yes (becomes `Uncertain`) only from the state `Working`.
 fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
     // Skip crashes and recoveries. A recovery only restores earlier Yes votes.
     let (Some(before), Some(now)) = (before.state(), now.state()) else {
@@ -330,7 +330,7 @@ fn promise_needs_work<P: AnyThreePhaseCommit>(before: &Process<P>, now: &Process
     })
 }
 
-/// Whether a participant has taken over as the coordinator.
+/// Whether a participant has taken over as the coordinator, to run the termination protocol.
 fn terminates<P: AnyThreePhaseCommit>(_: &Model<P>, state: &ModelState<P>) -> bool {
     state.live().any(|(id, knows)| {
         id != ProcessId(0)

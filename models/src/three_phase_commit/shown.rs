@@ -1,4 +1,4 @@
-//! Shows a process's transactions and the responses that it has collected in the Explorer.
+//! Describes a process for the Explorer: its transactions and the responses that it has collected.
 
 use itertools::Itertools;
 use quorate::atomic_commit::name;
@@ -51,7 +51,6 @@ impl Shown for State {
     }
 }
 
-/// Describes the process's part in the current round of messages.
 fn responses(undecided: &Undecided) -> Vec<String> {
     let participants = &undecided.participants;
     let mut lines = match &undecided.round {

@@ -20,14 +20,14 @@ pub(crate) struct Mapping {
     transactions: u8,
 }
 
-/// The meaning of an event in the abstract protocol.
+/// The abstract event that a concrete event maps to.
 pub(crate) enum Meaning {
     /// The application begins a transaction in which every participant takes part.
     EnlistsAll(TransactionId),
     Enlists(ProcessId, TransactionId),
     RequestsCommit(TransactionId),
     Abandons(TransactionId),
-    /// The process has decided, or acts as if it had.
+    /// The process has decided, or has sent a message that implies the decision.
     Decides(ProcessId, TransactionId, Decision),
     VotesYes(ProcessId, TransactionId),
     SendsAbort(Envelope<TransactionId>),

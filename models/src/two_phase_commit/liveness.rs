@@ -240,7 +240,7 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     fairness
 }
 
-/// Whether a message can be lost, before or after it is sent.
+/// Whether the network or a crash can lose a message.
 fn is_lossy(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set

@@ -19,10 +19,10 @@ use crate::atomic_commit::application::Clients;
 use parameters::Parameters;
 use properties::AnyTwoPhaseCommit;
 
-/// The protocol's processes in [`System`].
+/// A [`System`] that runs two-phase commit with its clients.
 pub type Model<P> = System<P, Clients>;
 
-/// The application that these parameters describe.
+/// Builds the clients that `parameters` describe.
 pub fn clients(parameters: &Parameters) -> Clients {
     Clients {
         participants: parameters.participants,

@@ -108,8 +108,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // Require the next two situations only with asynchronous timers. With accurate timers, reaching
-    // them would take more losses, or other kinds of loss.
+    // Skip `PRESUMES_ABORT` and `LEARNS_FROM_PEER` unless timers are asynchronous. With accurate
+    // timers, reaching them would take more losses, or other kinds of loss.
     let timeouts = environment.timers == Timers::Asynchronous;
     // A presumed abort is visible only after a lost message or a recovery. Otherwise the
     // coordinator's answer just repeats a decision that it has already sent.
@@ -181,7 +181,7 @@ fn status<P: AnyTwoPhaseCommit>(
     }
 }
 
-/// Checks that a participant votes Yes on a transaction only if it was working on that transaction.
+/// Checks that a participant votes Yes (becomes `Prepared`) only from the status `Working`.
 fn promise_needs_work<P: AnyTwoPhaseCommit>(before: &Process<P>, now: &Process<P>) -> bool {
     // Skip crashes and recoveries. A recovery only restores earlier Yes votes.
     let (Some(State::Participant(before)), Some(State::Participant(now))) =

@@ -21,7 +21,7 @@
 //! A [`System`] combines three parts:
 //!
 //! * The [`Protocol`] is the same code that runs on nodes.
-//! * The [`Application`] submits requests and records outputs. Properties are stated over its view.
+//! * The [`Application`] submits requests. It records outputs in its *view*, which properties read.
 //! * The [`Environment`] sets the kind of network, disks and timers, and bounds the faults.
 //!
 //! The documentation of [`System`] has a complete example.
@@ -37,7 +37,7 @@
 //! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
 //! that disables actions, so the search never generates a state beyond a bound. For an action
 //! that leaves the state unchanged, `Model::next_state` returns `None`. [`explore`] and the command
-//! line still pass such an action to promises and step properties, so it may end a run.
+//! line still check step properties and `promises` on it, so it may end a counterexample.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the
@@ -49,7 +49,7 @@
 //! * [`settle`] checks liveness on an unreliable network that may stabilise in any state.
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
-//! * [`reduction`] checks that symmetry and the removal of spent messages lose no behaviour.
+//! * [`reduction`] checks that symmetry and the removal of obsolete messages lose no behaviour.
 //! * [`promises`] states what each message and each output implies about the step that makes it.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.

@@ -64,7 +64,7 @@ fn every_card_opens_free_play_whose_runs_are_safe_with_random_faults() {
         let parameters = explorer.json(&format!("GET /api/parameters?{query}"));
         assert!(parameters["free_play"]["limits"].is_string(), "{query}");
         let end = play(&explorer, &format!("{query}&steps=150&faults=true&seed=1"));
-        // The sketches are flawed on purpose.
+        // The protocols of the model `sketches` are flawed on purpose.
         let is_safe = end.halt.is_null() && end.violated.is_empty();
         assert!(
             is_safe || card["model"] == "sketches",

@@ -88,7 +88,7 @@ fn reports_fit_the_terminal_and_keep_numbers_whole() {
             let text = printed_in(columns, command);
             let is_copied = |line: &&str| line.contains("cargo models") || line.contains("http");
             for line in text.lines().filter(|line| !is_copied(line)) {
-                // A single word in a printed state cannot be wrapped, so it may be too wide.
+                // An indented line without spaces cannot be wrapped, so it may exceed `columns`.
                 let is_word = !line.trim().contains(' ') && line.starts_with(' ');
                 assert!(
                     line.chars().count() <= columns || is_word,

@@ -1,4 +1,4 @@
-//! Tests checks that end early because of Ctrl-C or an operating system limit.
+//! Tests for searches that end early because of Ctrl-C or an operating system limit.
 #![cfg(unix)]
 
 use std::path::Path;

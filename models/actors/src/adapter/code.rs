@@ -1,17 +1,18 @@
-//! Defines the hooks through which a mutant changes the nodes' code.
+//! Defines the hooks through which a mutant injects a bug into the production code.
 
 use std::fmt::{self, Debug};
 
 use quorate::protocol::{Input, Protocol};
 use quorate::timing::{Durations, Timeouts};
 
-/// The timers that a step sets or cancels, in order. A timer that is cancelled has no range.
+/// The timers that a step sets (`Some`, with their possible durations) or cancels, in order.
 pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
 pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// Changes a step's timers, given the state before the step and the timer ranges after the step.
+/// Changes the timers that a step sets or cancels. It receives the state before the step, and each
+/// timer's possible durations after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 
@@ -46,8 +47,7 @@ impl<P: Protocol> Bug<P> {
     }
 }
 
-/// The code that a model runs. The default is the nodes' code, and a [mutant](crate::mutants)
-/// changes it.
+/// The code that a model runs: the production code by default, or a [mutant](crate::mutants).
 pub struct Code<P: Protocol, R: ?Sized + 'static> {
     /// The protocol's rules.
     pub rules: &'static R,
@@ -55,7 +55,7 @@ pub struct Code<P: Protocol, R: ?Sized + 'static> {
 }
 
 impl<P: Protocol, R: ?Sized> Code<P, R> {
-    /// The nodes' code with your own rules.
+    /// The production code, with its protocol rules replaced by `rules`.
     pub fn with_rules(rules: &'static R) -> Self {
         Self {
             rules,

@@ -1,6 +1,6 @@
-//! Simulates a process whose disk syncs take time, for sampled runs.
+//! Simulates a process whose disk syncs take time, to measure latency in random runs.
 //!
-//! The driver decides which effects wait for the disk, as it does on a node. One sync runs at a
+//! `Driver` decides which effects wait for the disk, as it does on a real node. One sync runs at a
 //! time, and covers all records that were pending when it began.
 
 use std::borrow::Cow;

@@ -102,7 +102,7 @@ impl Search {
         model.clone().with_early_safety(self.early_safety)
     }
 
-    /// Whether a flag requests a non-default search, or details that the summary omits.
+    /// True if the flags request a non-default search, or details that the summary omits.
     pub fn is_special(&self) -> bool {
         self.selects() || self.worst_run || self.engine != Engine::Quorate || self.search == "full"
     }
@@ -111,7 +111,7 @@ impl Search {
         self.safety || !self.property.is_empty()
     }
 
-    /// The properties that `--safety` and the engine allow.
+    /// The properties that the chosen engine can check. `--safety` excludes liveness properties.
     fn checkable(&self, model: &Model) -> Result<Vec<&'static str>, String> {
         let check = model.check().map_err(|error| error.0)?;
         let all = check.exhibit(None).claims().into_iter();
@@ -122,7 +122,7 @@ impl Search {
         Ok(allowed.map(|it| it.name).collect())
     }
 
-    /// The models that have a selected property.
+    /// Applies `--safety` and `--property`, and drops the models that have no property left.
     fn select<'a>(&self, models: &'a [Model]) -> Result<Vec<Selected<'a>>, String> {
         if !self.selects() {
             return Ok(models.iter().map(|model| (model, None)).collect());
@@ -186,7 +186,7 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
 }
 
-/// Prints the last lines of a run, and returns its outcome.
+/// Prints the command's closing lines, and returns its overall outcome.
 pub fn conclude(
     search: &Search,
     assumptions: &str,
@@ -266,7 +266,7 @@ pub fn check(
     settings.options.progress = Some(&progress);
     settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;
-    // A mutant may violate other properties first.
+    // By default, check only a mutant's target property, because another might be violated first.
     let target = mutant.map(|it| [it.breaks]);
     settings.properties = properties.or(target.as_ref().map(|it| &it[..]));
     if search.search == "full" {
@@ -359,7 +359,7 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // A search that stops early lists no restrictions.
+    // `restrictions` is empty if the search stopped early, so print this assumption separately.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
@@ -416,7 +416,8 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // The final state explains an unexpected violation, except for a missed deadline.
+            // Omit `reason` after an unexpected violation, because the printed final state explains
+            // the violation. A missed deadline still needs its `reason`.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

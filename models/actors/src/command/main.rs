@@ -178,7 +178,7 @@ fn unused_flags(command: &str) -> Vec<Arg> {
     unused.cloned().collect()
 }
 
-/// Makes the size flags default to the size that detects the selected mutant.
+/// With `--mutant`, makes the flags default to a model size that exposes that mutant's bug.
 fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Command {
     let model = Model::all()
         .into_iter()

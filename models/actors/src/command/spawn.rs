@@ -10,7 +10,7 @@ use itertools::Itertools;
 use quorate_actors::catalogue::Model;
 use quorate_checker::cli::print;
 
-/// The client's pause before each attempt. Raft has usually elected a leader by then.
+/// The client's pause before sending or resending. Raft usually elects a leader within this time.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Where the processes run.
@@ -50,7 +50,7 @@ impl Place {
             .collect())
     }
 
-    /// Creates and enters the directory, because Stateright keeps records in the current directory.
+    /// Creates and enters the storage directory, because Stateright writes to the current one.
     fn enter(&self) -> Result<PathBuf, String> {
         let (directory, created) = match &self.directory {
             Some(given) => (given.clone(), std::fs::create_dir_all(given)),
@@ -70,7 +70,7 @@ impl Place {
     }
 }
 
-/// Fails if the current directory holds records of a process that is not among `addresses`.
+/// Fails if the current directory has a `.storage` file for an address outside `addresses`.
 fn owning_all_records(addresses: Vec<SocketAddrV4>) -> Result<Vec<SocketAddrV4>, String> {
     let files = std::fs::read_dir(".").map_err(|error| format!("--directory: {error}"))?;
     let owners = files.filter_map(|it| {
@@ -125,7 +125,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
             ));
         }
     } else {
-        // `run` briefly releases the processes' ports, so the client takes its own port first.
+        // Bind now, or the client could take a process's port while `cluster.run` rebinds it.
         let socket = loopback_socket();
         std::thread::spawn(move || {
             let Err(error) = socket.and_then(|socket| client(&socket, &processes, requests));

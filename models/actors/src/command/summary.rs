@@ -1,4 +1,4 @@
-//! The default run, which prints one line for each size of each model.
+//! The default command, which checks each model at each of its sizes, and prints one line for each.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -30,8 +30,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     }
     let sizes = |model: &Model| {
         let first = match model {
-            // For the logs, safety after stabilisation costs as much as all other properties.
-            // The released JSON includes it, so only the table omits it.
+            // Check safety only before stabilisation (`early_safety`), which halves the cost for
+            // these models. JSON output keeps the complete check for backward compatibility.
             Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
                 model.clone().with_early_safety(true)
             }
@@ -91,8 +91,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     Ok(check::conclude(search, &assumptions, outcome, has_stopped))
 }
 
-/// Samples `model`, and prints the result for the `Beginning` with the highest median time. JSON
-/// output omits the sample, because each JSON line must describe a search.
+/// Simulates random runs of `model`, and prints the starting scenario with the highest median time.
+/// JSON output omits this result, because each JSON line must describe a search.
 fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
     let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
     (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);

@@ -1,4 +1,4 @@
-//! Plants one bug per model for sampling. Each bug names the size and the property to sample.
+//! One mutant per model for random simulation, with the property and cluster size that expose it.
 
 use quorate::protocol::{Input, Protocol};
 use quorate::replicated_log::Timer;
@@ -33,7 +33,7 @@ pub fn two_phase_commit() -> Mutant<TwoPhaseCommit, dyn tpc::Rules> {
                 own.transactions.get(transaction)
             && unacknowledged.first() != Some(from)
         {
-            // The coordinator ignores an unknown transaction.
+            // Change the id to an unknown transaction, so that the coordinator ignores the message.
             transaction.number = 0;
         }
     })

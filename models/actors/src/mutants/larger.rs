@@ -1,4 +1,4 @@
-//! Classic safety bugs, most of which need more than the default size.
+//! Classic safety bugs. Most of them appear only in an instance that is larger than the default.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::raft::{Configuration, Index, Position, Purpose, Role, Term};
@@ -42,7 +42,7 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "a leader commits an entry of an earlier term by counting its replicas",
         )
         .at(sizes::FOUR_TERMS),
-        // The votes are a set, so the bug credits a repeated vote to a server that has not voted.
+        // `votes` is a set. To count a duplicate, attribute it to a server that has not voted.
         Code::<Raft, _>::tampering(|server, input| {
             if let Input::Receive {
                 from,

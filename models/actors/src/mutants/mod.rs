@@ -30,9 +30,9 @@ pub struct Mutant<P: Protocol, R: ?Sized + 'static> {
     pub summary: &'static str,
     /// The property that the bug violates.
     pub breaks: &'static str,
-    /// Whether the bug needs the options of real nodes. `--mutant` then implies `--deployed`.
+    /// Whether the bug needs production options such as Pre-Vote. If so, `--deployed` is implied.
     pub is_deployed: bool,
-    /// The flags of a size that detects the bug. `--mutant` uses them as defaults.
+    /// The model-size flags that expose the bug. `--mutant` uses them as defaults.
     pub size: &'static str,
     /// The code with the bug.
     pub code: Code<P, R>,
@@ -112,7 +112,7 @@ impl Default for Code<MultiPaxos, dyn multi_paxos::Rules> {
     }
 }
 
-/// Builds code that follows the published rules, except for the given methods.
+/// Builds a mutant's `Code` by overriding the given methods of the `$rules` trait.
 macro_rules! with_rule {
     ($rules:path, $($rule:item),+ $(,)?) => {{
         struct Changed;

@@ -16,7 +16,7 @@ use crate::two_phase_commit::TwoPhaseCommit;
 
 const APPLIES: &str = "all running servers apply a new command";
 
-/// Multiplies the ranges of the timers that `is_it` selects.
+/// Multiplies a timer's duration by `factor` if `is_it(timer, minimum duration)` is true.
 fn stretch<P: Protocol>(
     timers: &mut Timers<P>,
     factor: u32,

@@ -100,7 +100,8 @@ where
         self.scoped(name, make(Invariant(Vec::new(), PhantomData)).0, false)
     }
 
-    /// Like [`sometimes`](Self::sometimes), with a [scope](Self::invariant).
+    /// Like [`sometimes`](Self::sometimes), but built from separate conditions, as in
+    /// [`invariant`](Self::invariant).
     ///
     /// # Panics
     ///
@@ -355,9 +356,9 @@ where
         self
     }
 
-    /// Implies [`with_durations`](Self::with_durations), and sets the tick of which every duration
-    /// must be a multiple. The default is 1 ms. The cost of a [`Liveness`] property does not depend
-    /// on `tick`.
+    /// Sets the clock's resolution, which is 1 ms by default. Every duration must be a multiple of
+    /// `tick`. The cost of a [`Liveness`] property does not depend on `tick`. Implies
+    /// [`with_durations`](Self::with_durations).
     ///
     /// # Panics
     ///
@@ -481,7 +482,7 @@ where
         self
     }
 
-    /// Ignores the [interchangeable](Self::interchangeable_by) actors, as `--symmetry false` does.
+    /// Disables [symmetry reduction](Self::interchangeable_by), as `--symmetry false` does.
     pub fn without_symmetry(mut self) -> Self {
         self.model_mut().interchangeable.clear();
         self

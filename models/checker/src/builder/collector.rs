@@ -1,4 +1,4 @@
-//! Executes the runs of a sample in parallel, and collects their results in the order of the seeds.
+//! Executes random runs in parallel, and collects their results in seed order.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
@@ -14,13 +14,12 @@ use crate::search::explore::panic_message;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The number of runs between two collections of results.
 const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the indexes of the liveness properties to measure. Also filters each one's `downs`,
-/// keeping only the sets with the requested number of crashed actors.
+/// Returns the indexes of the liveness properties to measure. Also filters their sets of crashed
+/// actors (`downs`), keeping only the sets of the requested size.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -106,8 +105,8 @@ struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    /// Samples one liveness property, once for each `Beginning`. If `target` is `None`, only safety
-    /// is checked. An error says why the sampling stopped early.
+    /// Measures how long random runs take to satisfy the liveness property `target`. If `target` is
+    /// `None`, only safety is checked. An error says why the sampling stopped early.
     fn measure(&mut self, target: Option<usize>) -> Result<(), String> {
         let (settings, down) = (
             self.settings,
@@ -159,7 +158,7 @@ impl<'a> Collector<'a> {
             all.push((own, trial));
         }
         // Drop the empty distributions, in which no run had to wait for the goal. Keep them if the
-        // user chose the beginnings, or if all of a property's distributions are empty.
+        // user set `settings.from`, or if all of a property's distributions are empty.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
@@ -216,8 +215,8 @@ impl<'a> Collector<'a> {
 
     /// Runs every seed, and returns `(seed, wait)` for each run that had to wait for its goal.
     ///
-    /// Most runs end early, once the goal has held for a while. If a longer run sees the goal
-    /// become false again, ending early is unreliable, so all seeds are rerun to the horizon.
+    /// Most runs end early, once the goal has held for a while. That is unreliable if a longer run
+    /// sees the goal become false again, so all seeds are then rerun to the time limit.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

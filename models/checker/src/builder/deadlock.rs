@@ -1,4 +1,4 @@
-//! Decides whether a state has a step that counts as progress.
+//! Detects deadlocks, by testing whether a state has a step that makes progress.
 
 use stateright::Model;
 use stateright::actor::{ActorModel, ActorModelAction, ActorModelState, Network};
@@ -20,12 +20,12 @@ fn has_step<M: Checkable>(
         .any(differs)
 }
 
-/// Whether any step leads to a different state, even a state outside the boundary.
+/// Whether any step leads to a different state, even one that fails `within_boundary`.
 pub fn of_model<M: Checkable>(model: &M, state: &M::State) -> bool {
     has_step(model, state, |_| true, |next| next != *state)
 }
 
-/// Whether any step changes the state, ignoring drops, crashes and deliveries without effect.
+/// Whether any step changes the state. Drops, crashes and no-op deliveries do not count.
 pub fn of_actors<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &ActorModel<A, C, H>,
     state: &<ActorModel<A, C, H> as Model>::State,

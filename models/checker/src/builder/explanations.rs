@@ -70,7 +70,7 @@ impl<M: Checkable> Check<M> {
         note
     }
 
-    /// Adds explanations to the verdicts. Each undecided property gets the lines `why_undecided`.
+    /// Fills in each property's `reason`, and appends `why_undecided` if the property is undecided.
     pub(super) fn explain(&self, report: &mut CheckReport, why_undecided: &[&str]) {
         let fairness = self.fairness_note(report);
         report.unchecked.retain(|name| *name != SYMMETRIC);
@@ -156,8 +156,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Lists what the restrictions have removed from the search of `model`. Marks a pass as vacuous
-    /// if the restrictions have left nothing to check.
+    /// Reports what the user's restrictions on `model` have excluded from the search. Marks a
+    /// property that holds as vacuous if the restrictions have left nothing to check.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -188,8 +188,7 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds a tip to the first liveness verdict if the actors give their timers durations that the
-    /// check ignores.
+    /// Adds a tip to the first liveness verdict if the check ignores the actors' timer durations.
     pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
@@ -202,7 +201,7 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds to `report` the `facts` that a search by subsumption or with durations has found.
+    /// Adds to `report` the `facts` from a subsumption search or a search with timer durations.
     pub(super) fn explain_facts(
         &self,
         report: &mut Report,
@@ -214,7 +213,7 @@ impl<M: Checkable> Check<M> {
         let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
         for property in &mut report.check.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
-                // Replace the first line of the run's description, which wrongly blames a bound.
+                // The first line of `reason` wrongly says that the run hit a bound, so replace it.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
                 if refusal.is_of_tuples {
@@ -256,8 +255,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The search stopped because every property has an example or a counterexample. Those runs
-        // were replayed in the model, so the verdict on the reduction itself can pass.
+        // The last property states that subsumption was sound. It holds after `Stop::Decided`,
+        // because every other property has an example or counterexample that was replayed.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

@@ -153,7 +153,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Names the actors of an `ActorModel`, in the order of their ids. The default is
-    /// `Actor::name`. Further names are for the ids that have no actor, such as a client's.
+    /// `Actor::name`. Any extra names label ids beyond the last actor, such as a client's id.
     pub fn actor_names(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.check.actor_names = names.into_iter().map(Into::into).collect();
         self
@@ -208,8 +208,8 @@ impl<M: Checkable> ModelCheck<M> {
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds the invariant "no deadlock": each state has a step to another state, unless `is_final`
-    /// accepts it. After [`actors`], a drop or a crash does not count as a step.
+    /// Adds the invariant "no deadlock": each state satisfies `is_final` or has a step to another
+    /// state. If the check was created by [`actors`], drops and crashes do not count as steps.
     ///
     /// # Panics
     ///
@@ -229,8 +229,8 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
-    /// Adds a fairness assumption. The added assumptions replace the default of a plain model. In
-    /// an `ActorModel`, the defaults still apply to the actions that no added assumption covers.
+    /// Adds a fairness assumption. In an `ActorModel`, default fairness still applies to actions
+    /// that no added assumption covers. In other models, added assumptions replace the default.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
         self
@@ -249,8 +249,8 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Gives a wrapper around an `ActorModel` the default fairness of actors. `project` finds the
-    /// actors in the wrapper's state, as `|(actors, _)| actors` does.
+    /// Applies an `ActorModel`'s default fairness to a model that wraps one. `project` extracts the
+    /// `ActorModelState` from the wrapper's state, for example `|(actors, _)| actors`.
     pub fn actor_state<A: Actor + 'static, H: Debug + 'static>(
         mut self,
         project: fn(&M::State) -> &ActorModelState<A, H>,
@@ -270,9 +270,9 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Visits only one state per representative, and uses one thread. Symmetry is turned off by
-    /// `--symmetry false`. It is also off if a liveness property is checked, because symmetry can
-    /// hide a cycle.
+    /// Enables symmetry reduction: of all states with the same `representative`, only one is
+    /// visited. The search then uses one thread. `--symmetry false` disables the reduction. So does
+    /// checking a liveness property, because symmetry can hide a cycle.
     ///
     /// An additional verdict checks that each state and its representative agree on the state
     /// properties and on the number of actions, and that their successors also agree. This check
@@ -303,7 +303,7 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Stops the search after `time`, unless `--time` is given. Open properties stay undecided.
+    /// Stops the search after `time`, unless `--time` is given. Properties may remain undecided.
     pub fn time_limit(mut self, time: Duration) -> Self {
         self.check.choices.time_max = Some(time);
         self

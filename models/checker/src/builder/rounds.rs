@@ -1,4 +1,4 @@
-//! Lets a user enable the search by rounds and give it hints.
+//! Configures the search that explores one round (term, ballot or view) at a time.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -36,7 +36,7 @@ where
         self
     }
 
-    /// Declares the part of the history that matters in later rounds. The default is all of it.
+    /// Declares which part of the history `H` matters in later rounds. The default is all of `H`.
     ///
     /// # Panics
     ///
@@ -54,12 +54,12 @@ where
         self
     }
 
-    /// Checks only safety and witnesses before stabilisation, one round at a time (`--rounds`).
-    /// This reaches far more rounds and actors. Each property needs a
-    /// [scope](ModelCheck::invariant), and the rounds need a [bound](Self::bound).
+    /// Searches one round at a time (`--rounds`), which scales to far more rounds and actors. Only
+    /// safety and reachability before stabilisation are checked. Each property must declare [what
+    /// it reads](ModelCheck::invariant), and the rounds need a [bound](Self::bound).
     ///
-    /// The history must not depend on the order of events in different rounds. If that or another
-    /// condition fails, a note names it, and the search by subsumption runs instead.
+    /// The history must not depend on the order of events in different rounds. If this or another
+    /// precondition fails, the checker says which, and falls back to the subsumption search.
     ///
     /// # Panics
     ///
@@ -73,7 +73,7 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// If the search by rounds is selected, returns a copy of the check for that search. The copy
+    /// Returns the copy of this check that `--rounds` searches, if that option applies. The copy
     /// has no liveness properties, and its model never stabilises.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self

@@ -52,12 +52,12 @@ pub struct Check<M: Model> {
     pub choices: Choices,
     /// A search specialised for the model's types. It does not support symmetry.
     pub explore: Option<Explore<M>>,
-    /// The search by subsumption. `scopes` says what it may assume about the properties.
+    /// A search that is reduced by subsumption. `scopes` says what each property may read.
     pub reduce: Option<Reduce<M>>,
     pub scopes: Scopes,
     pub round_hints: Option<RoundHints>,
     pub phases: Option<Phases<M>>,
-    /// Whether a state has a step that counts as progress.
+    /// Tests whether a state can make progress, for the deadlock check.
     pub progresses: fn(&M, &M::State) -> bool,
 }
 
@@ -68,7 +68,7 @@ pub struct Phases<M: Model> {
     pub narrowed: fn(&M, bool, bool) -> M,
     pub deliveries_end: Property<M>,
     pub postponed: fn(&M) -> Vec<&'static str>,
-    /// The safety properties that also cover the runs after stabilisation.
+    /// The safety properties that are checked both before and after stabilisation.
     pub throughout: fn(&M) -> &[&'static str],
     /// The properties that are skipped after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
@@ -92,7 +92,7 @@ pub struct Phases<M: Model> {
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
-/// The results of a search that do not fit into its [`Exploration`].
+/// The results of a search that [`Exploration`] has no fields for.
 #[derive(Default)]
 struct Ending {
     /// Why the search stopped, if it stopped on request.
@@ -175,7 +175,7 @@ impl<M: Checkable> Check<M> {
             .is_some_and(|it| (it.is_timed_from_start)(&self.model))
     }
 
-    /// The representative, if the search for these properties can use it.
+    /// Returns the function that canonicalises states, if `properties` allow symmetry reduction.
     fn symmetry(&self, properties: &[Property<M>]) -> Option<Representative<M::State>> {
         let representative = self.representative.filter(|_| !properties.is_empty())?;
         let Some(liveness) = properties.iter().find(|it| it.condition.is_liveness()) else {
@@ -189,7 +189,6 @@ impl<M: Checkable> Check<M> {
         None
     }
 
-    /// Runs the search by subsumption, if the model and `settings` allow it.
     fn reduced(
         &self,
         parts: Parts<'_, M>,
@@ -216,7 +215,7 @@ impl<M: Checkable> Check<M> {
         reduced.inspect_err(|why| settings.decline(&why.0)).ok()
     }
 
-    /// Runs Quorate's own engine, with the most reduced search that applies.
+    /// Runs the first search that applies: subsumption, timed, type-specialised or generic.
     fn search(
         &self,
         parts: Parts<'_, M>,
@@ -231,8 +230,8 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // With `timed_from_start`, the system is stable from the initial state on. A property that
-        // is skipped after stabilisation has seen only that state, so mark it undecided.
+        // With `timed_from_start`, stabilisation happens in the initial state. The `skipped`
+        // properties were therefore checked only in that state, so mark them undecided.
         let skipped = self
             .phases
             .iter()
@@ -301,7 +300,6 @@ impl<M: Checkable> Check<M> {
         Some(view(&self.model, &self.actor_names))
     }
 
-    /// Adds `deliveries_end` to `properties` if liveness is checked under partial synchrony.
     fn with_deliveries_end(&self, mut properties: Vec<Property<M>>) -> Vec<Property<M>> {
         let has_liveness = properties.iter().any(|it| it.condition.is_liveness());
         let phases = self.phases.as_ref().filter(|_| has_liveness);
@@ -455,7 +453,7 @@ impl<M: Checkable> Runner for Check<M> {
         }
         let (model, properties) = (Arc::clone(&self.model), self.properties.clone());
         let (fairness, mut check) = (self.assumptions(&properties), self.clone());
-        // The Explorer has its own way to stop at a property.
+        // The Explorer ends a search early through `stop_at` instead.
         check.choices.flags.stop_early = None;
         let search = move |model: &M, properties: &[_], fairness: &[_], watched: Watched<'_>| {
             let settings = check.choices.applied_to(watched.settings);

@@ -1,4 +1,4 @@
-//! Samples the runs of a model whose messages take time, and lets a model be timed from its start.
+//! Builder methods for sampling runs with message delays, and for models that depend on clocks.
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -17,9 +17,9 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    /// Samples runs in which messages take time, as the command `sample` does. Each run draws every
-    /// delay, duration and random choice, and evaluates the invariants at every step. Bounds apply
-    /// only to the [walk with faults](crate::Beginning::Faults), so any size works.
+    /// Samples runs with message delays, as the command `sample` does. Each run picks its delays,
+    /// timer durations and choices at random, and checks the invariants at every step. The model
+    /// may have any size. Its bounds limit only the [initial faults](crate::Beginning::Faults).
     ///
     /// # Errors
     ///
@@ -28,12 +28,11 @@ where
         sample(&self.check, settings)
     }
 
-    /// Removes the asynchronous phase, for a design such as a lease whose safety depends on clocks.
-    /// Timers then have their [durations](Self::with_durations) from the initial state on, and all
-    /// invariants and witnesses cover those runs. No message is lost, and no actor restarts.
+    /// Removes the asynchronous phase. Use this if safety depends on clocks, as with leases. Timers
+    /// then respect their [durations](Self::with_durations) from the start, no message is lost, and
+    /// no actor restarts. All invariants and reachability properties are checked on these runs.
     ///
-    /// The exhaustive search still lets messages take no time, so also [sample](Self::sample) the
-    /// model.
+    /// The exhaustive search assumes zero message delay, so also [sample](Self::sample) the model.
     pub fn timed_from_start(self) -> Self {
         let mut own = self.with_durations();
         let model = Arc::make_mut(&mut own.check.model);
@@ -41,7 +40,7 @@ where
         own.safety_after_stabilisation()
     }
 
-    /// Lets a host take the steps of each actor in sampled runs, for example to model a slow disk.
+    /// Wraps each actor of a sampled run in a `Host`, for example to model a slow disk.
     #[doc(hidden)]
     pub fn hosted(mut self, host: impl Fn(&A) -> Box<dyn Host<A>> + Send + Sync + 'static) -> Self {
         Arc::make_mut(&mut self.check.model).host = Some(Arc::new(host));

@@ -37,7 +37,7 @@ pub fn reason(settled: &Settled, names: &[String], is_ordered: bool) -> String {
     line
 }
 
-/// The line below a run that misses its deadline.
+/// The explanation printed below a run that misses its deadline.
 pub fn late(run: &Measured, deadline: Duration) -> String {
     format!(
         "The goal is false {} after {}, and the deadline is {}.",
@@ -55,9 +55,8 @@ fn role(name: &str) -> &str {
         .map_or(name, |it| it.0)
 }
 
-/// Describes the maximal sets of actors that may stay down. A set is described by roles ("a
-/// proposer and 2 acceptors") if every such combination is in `sets`. Otherwise its actors are
-/// named.
+/// Describes the maximal sets of actors that may stay down. Uses roles ("a proposer and 2
+/// acceptors") if any actors with those roles may stay down, and the actors' names otherwise.
 fn down(sets: &[Vec<usize>], names: &[String]) -> Option<String> {
     let described = |set: &Vec<usize>| {
         let by_role = set

@@ -75,7 +75,7 @@ impl<M: Checkable> Symmetry<M> {
     }
 }
 
-/// The states that remain on each side when pairs with the same representative are removed.
+/// Matches two lists of `(representative, state)` by representative. Returns the leftover states.
 fn unmatched<S: PartialEq>(mut own: Vec<(S, S)>, mut others: Vec<(S, S)>) -> [Vec<S>; 2] {
     own.retain(|(class, _)| {
         let partner = others.iter().position(|(other, _)| other == class);

@@ -87,12 +87,11 @@ impl Undecided<'_> {
         FlagList::given(self.planned.entry, &self.planned.flags)
     }
 
-    /// Formats a command for this instance, with the model's `flags` and the command's `own` flags.
+    /// Formats a command line for this instance. `flags` are for the model, and `own` for `verb`.
     fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
         let (entry, instance) = (self.planned.entry, &self.planned.instance);
         let mut words = vec![verb.to_owned(), entry.name().to_owned()];
-        // The default instance must be named too if there are no flags, because a bare
-        // `check MODEL` would check all default instances.
+        // Without flags, name even `DEFAULT`, because a bare `check MODEL` runs several instances.
         if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
             words.extend(["--instance".to_owned(), instance.clone()]);
         }
@@ -169,8 +168,7 @@ impl Undecided<'_> {
         symmetric.flatten().into_iter().chain(search).collect()
     }
 
-    /// Whether `--search merging` applies to this instance. Only protocols in Quorate's own
-    /// environment support merging. An `ActorModel` ignores the flag.
+    /// Whether `--search merging` applies. A `System` supports it, but an `ActorModel` ignores it.
     fn allows_merging(&self) -> bool {
         let fixed = self.planned.entry.fixed_instance();
         let settings = Settings {
@@ -191,8 +189,7 @@ impl Undecided<'_> {
             && model.is_ok_and(|model| model.allows_subsumption(settings))
     }
 
-    /// Returns commands that each lower one bound. A bound comes first if it is higher than in the
-    /// default instance.
+    /// Returns commands that each lower one bound. Bounds above their default value come first.
     fn smaller(&self) -> Vec<String> {
         let entry = self.planned.entry;
         let usual = entry.parameters(Subject::Instance(DEFAULT), &no_flags(entry));

@@ -27,7 +27,7 @@ pub fn wants_swarm(flags: &ArgMatches) -> bool {
     given(flags, SWARM) == Some(&true)
 }
 
-/// Returns the requested walks, and the seed of the first walk.
+/// Returns the number and length of the random walks, and the seed of the first walk.
 pub fn walks(flags: &ArgMatches) -> Result<(Walks, u64), UsageError> {
     let count: NonZeroU64 = *flags.get_one("seeds").expect("has a default");
     let steps: NonZeroU32 = *flags.get_one("steps").expect("has a default");
@@ -131,7 +131,7 @@ pub fn searches_alone(matches: &ArgMatches) -> bool {
     is_deep(matches) || is_given("memory") || is_given("time")
 }
 
-/// Refuses `--deep`, `--search` and the limit on states where they have no meaning.
+/// Rejects `--deep`, `--search` and the state limit if the command or engine does not support them.
 pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     let has_own_search = match matches.subcommand() {
         Some(("simulate", _)) => true,
@@ -168,7 +168,7 @@ pub fn refuse_misplaced(matches: &ArgMatches) -> Result<(), UsageError> {
     Err(UsageError(format!("--{flag} {why}")))
 }
 
-/// The limit on the states of a search.
+/// The maximum number of states in a search, or `usize::MAX` if no limit is given.
 pub fn states_max(matches: &ArgMatches) -> usize {
     given::<NonZeroUsize>(matches, STATES_MAX).map_or(usize::MAX, |limit| limit.get())
 }

@@ -25,7 +25,7 @@ const STATES_MAX: usize = 3_000_000;
 const PRINTED_MAX: usize = 20;
 
 enum Checked {
-    /// A search in another process, which found no violation.
+    /// A child process ran the search and found no violation.
     Passed(Finished),
     /// The report of a search in this process.
     Here(Box<Report>),
@@ -42,8 +42,8 @@ pub struct Cells {
 }
 
 impl Cells {
-    /// Checks each cell (a combination of features). Prints every report as JSON, or only the
-    /// problems as text.
+    /// Checks each cell (a combination of features). JSON output includes every report, whereas
+    /// text output shows only the problems.
     pub fn check(
         line: &CommandLine,
         cells: &[&Planned<'_>],

@@ -136,9 +136,9 @@ struct JsonCell<'a> {
     features: Vec<&'static str>,
     fault: Option<&'static str>,
     kind: &'static str,
-    /// The run that covers this combination: `default` or `deep`. Null if neither does.
+    /// The test tier that covers this combination: `default` or `deep`. Null if neither does.
     tier: Option<&'static str>,
-    /// The instance that covers this combination in the default run.
+    /// The instance that covers this combination, if `tier` is `default`.
     instance: Option<&'static str>,
     reason: Option<&'a str>,
 }
@@ -165,8 +165,8 @@ impl<'a> JsonCell<'a> {
     }
 }
 
-/// Extends the covering array in `file`, and creates the file if necessary. If a combination
-/// violates a property, the file is left unchanged.
+/// Adds instances to `file` for the uncovered combinations of features and faults. Creates the file
+/// if necessary. Writes nothing if a combination violates a property.
 fn write(
     line: &CommandLine,
     entry: &dyn Entry,

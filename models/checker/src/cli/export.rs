@@ -70,7 +70,7 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     Ok(Outcome::AsExpected)
 }
 
-/// The positions of the properties whose counterexample may be exported.
+/// Returns the indices of the properties whose counterexample may be exported.
 fn wanted(
     opened: &Opened,
     presentation: &Presentation,
@@ -87,7 +87,7 @@ fn wanted(
     };
     let mut positions: Vec<usize> = (0..claims.len()).collect();
     positions.retain(|position| names.contains(&claims[*position].name));
-    // Put the properties that should hold first, because their violations matter more.
+    // Prefer properties that are expected to hold, because their violations matter more.
     positions.sort_by_key(|position| !claims[*position].expected);
     Ok(positions)
 }

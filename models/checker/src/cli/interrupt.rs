@@ -16,7 +16,7 @@ const GRACE: Duration = Duration::from_millis(700);
 /// Whether Ctrl-C was pressed.
 pub static FLAG: AtomicBool = AtomicBool::new(false);
 
-/// Counts the searches of this run, for the message after Ctrl-C.
+/// Counts the program's searches, for the message after Ctrl-C.
 struct Tally {
     noun: &'static str,
     total: usize,
@@ -55,7 +55,7 @@ pub fn listen() {
     }
 }
 
-/// Starts counting the searches of a run. Each search checks one instance or mutant.
+/// Starts counting `total` searches. `noun` names what each one checks, such as "mutant".
 pub fn begin(noun: &'static str, total: usize) {
     let mut tally = tally();
     (tally.noun, tally.total, tally.finished) = (noun, total, 0);
@@ -74,7 +74,7 @@ pub fn note(outcome: Outcome) {
     tally.failed += usize::from(outcome == Outcome::NotAsExpected);
 }
 
-/// The outcome of an interrupted run, which never passes.
+/// The program's outcome after Ctrl-C, which is never a success.
 pub fn outcome() -> Outcome {
     match tally().failed {
         0 => Outcome::NotExhausted,
@@ -82,7 +82,7 @@ pub fn outcome() -> Outcome {
     }
 }
 
-/// The report of an interrupted run.
+/// The message to print after Ctrl-C.
 pub fn sentence() -> String {
     let tally = tally();
     let (finished, total) = (count(tally.finished), counted(tally.total, tally.noun));

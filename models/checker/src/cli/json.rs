@@ -1,5 +1,5 @@
-//! Prints reports as JSON lines. Titles are added here, because new fields in the public report
-//! structs would be a breaking change.
+//! Prints reports as JSON lines. Property titles are added here, because new fields in the public
+//! report structs would be a breaking change.
 
 use std::collections::BTreeMap;
 

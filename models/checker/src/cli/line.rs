@@ -1,4 +1,4 @@
-//! The description of a program: its models and its added commands.
+//! Describes a checker program: its models and its custom subcommands.
 
 use std::fmt::{self, Debug};
 
@@ -35,7 +35,7 @@ pub struct CommandLine {
 
 /// A command that a program adds to those of the checker.
 pub trait AddedCommand: Sync {
-    /// The command's name and arguments. It also accepts the checker's global flags.
+    /// Defines the command's name and arguments. The checker adds its global flags.
     fn command(&self) -> Command;
 
     /// Runs the command.

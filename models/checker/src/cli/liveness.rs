@@ -6,7 +6,7 @@ use crate::families::assumptions::for_liveness;
 use crate::families::request::Report;
 use crate::reports::report::Engine;
 
-/// Returns a sentence saying that liveness was checked in `decided` of the instances.
+/// Returns a sentence such as "Liveness was checked in 2 of 3 instances."
 pub fn counted_line(decided: usize, instances: usize) -> String {
     match (decided, instances) {
         (0, _) => "Liveness was not checked.".to_owned(),
@@ -39,7 +39,7 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
     text.to_owned()
 }
 
-/// Like [`line()`], but adds a hint if liveness was not checked, such as to pass `--liveness`.
+/// Like [`line()`], but adds a hint, such as "Add --liveness", if liveness was not checked.
 pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",

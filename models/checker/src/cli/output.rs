@@ -15,7 +15,7 @@ use crate::reports::facts;
 use crate::reports::presentation::Presentation;
 use crate::reports::report::{AddedTable, Cell, MutantReport, Outcome, PropertyReport};
 
-/// The size of a search, and why it stopped early if it did.
+/// Formats the number of states searched and, if the search stopped early, the reason.
 pub fn search_line(report: &Report) -> String {
     let states = &report.states;
     let represented = states.in_orbits.map(count);
@@ -204,8 +204,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Prints any panic and all unexpected verdicts. Also prints the evidence for each other
-    /// property that `is_wanted` accepts.
+    /// Prints any panic, all unexpected verdicts, and the details of `is_wanted` properties.
     fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
             paragraph(&format!("The model panicked: {}", panic.message));
@@ -290,7 +289,7 @@ impl<'a> Printer<'a> {
         print("Liveness was not checked, because random walks cannot decide it.");
     }
 
-    /// Prints a mutant and its shortest counterexample. `flags` are the overrides of its instance.
+    /// Prints a mutant and its shortest counterexample. `flags` override the instance's parameters.
     pub fn mutant(&self, report: &MutantReport, flags: Option<&str>) {
         paragraph(&format!("{}: {}", report.mutant, report.summary));
         let (title, instance) = (self.presentation.title(report.breaks), report.instance);
@@ -443,7 +442,7 @@ pub fn tables(added: &[AddedTable]) {
     }
 }
 
-/// Prints a row for each mutant, and the number of mutants that were found.
+/// Prints a row for each mutant, and the number of mutants that were detected.
 pub fn mutants(reports: &[MutantReport]) {
     for reports in reports.chunk_by(|one, next| one.model == next.model) {
         let mut table = Table::new(["mutant", "instance", "steps", "s", "found"]);

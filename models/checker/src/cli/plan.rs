@@ -228,7 +228,6 @@ impl Planned<'_> {
         Ok(report)
     }
 
-    /// The properties that this engine can check.
     fn checkable(
         &self,
         only_safety: bool,

@@ -31,7 +31,7 @@ const SUMMARY: &str = "check every reachable state";
 /// Makes the model for some parameters, or says why they are invalid.
 pub type Build<P> = Box<dyn Fn(&P) -> Result<Box<dyn AnyModel>, String> + Sync>;
 
-/// One model with one instance. Each field of `P` is a flag.
+/// A command-line program that checks one model. Each field of the parameters `P` is a flag.
 pub struct Program<P> {
     /// The model's name. The default is the program's file name.
     pub name: Option<&'static str>,

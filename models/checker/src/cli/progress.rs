@@ -39,7 +39,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Starts showing the progress of the search that `what` names.
+    /// Starts showing the progress of a search, with `what` as its label.
     pub fn start(what: String) -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let style = ProgressStyle::with_template("{spinner} {prefix}  {msg}")

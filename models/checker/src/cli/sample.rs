@@ -86,7 +86,7 @@ fn print_distributions(all: &[Distribution]) {
     print(&table.to_string());
 }
 
-/// Prints `report` without the final pass or fail line. `has_runs` adds the slowest runs.
+/// Prints `report`, except for the final pass/fail line. Includes the slowest runs if `has_runs`.
 pub fn print_sample(report: &SampleReport, has_runs: bool) {
     paragraph(&format!("Sampled, not exhaustive: {}.", report.method()));
     for all in report

@@ -73,7 +73,6 @@ impl<'a> Judged<'a> {
         })
     }
 
-    /// Formats the main bounds of `self.example` as a suffix for the property's summary line.
     fn bounds(&self, presentation: &Presentation) -> String {
         let bounds = self.example.zip(presentation.largest_bounds);
         let bounds = bounds.map(|(report, describe)| describe(&[&report.parameters]));
@@ -129,8 +128,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // If the run includes one-line models (`name_width` is set), omit the blank line after each
-    // model, so that the summary of all models fits on one screen.
+    // `name_width` is set if some model has a one-line summary. In that case, omit the blank line
+    // after each model, so that all summaries fit on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),
@@ -158,7 +157,7 @@ pub fn legend(all: &[&dyn Entry]) {
     }
 }
 
-/// Returns the summary line of `Presentation::shared`, if this run checked that property.
+/// Formats the verdict on the property that several models share, if that property was checked.
 fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     let judged = checked.iter().filter_map(|&(entry, reports)| {
         let presentation = entry.presentation();
@@ -187,7 +186,7 @@ fn in_full(line: &CommandLine, entry: &dyn Entry, reports: &[Report]) {
             (first.shown, next.shown) == (Shown::Holds, Shown::Holds)
                 && next.bounds(&presentation) == bounds
         };
-        // A safety and a liveness property share a line if their lines would read the same.
+        // Print a safety and a liveness property on one line if their text and bounds are equal.
         let other_kind = judged.next_if(|next| {
             holds_alike(next) && next.kind != first.kind && next.text() == first.text()
         });

@@ -25,7 +25,7 @@ const WALKS: Walks = Walks {
     steps: 2000,
 };
 
-/// With `--deep`, each model runs this many batches of [`WALKS`].
+/// The number of batches of random walks per model with `--deep`. `WALKS` is one batch.
 const DEEP_BATCHES: usize = 100;
 
 /// The result of one model's swarm test: random walks, each with a random subset of the features.
@@ -56,8 +56,8 @@ impl<'a> ShortSwarm<'a> {
         Ok(swarm)
     }
 
-    /// Runs one batch of walks in this process. The result covers all seeds from 0, so the walks
-    /// before `first_seed` must already have passed.
+    /// Runs one batch of walks in this process. The reported range of seeds starts at 0, so the
+    /// walks with seeds below `first_seed` must already have passed.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -153,8 +153,8 @@ impl<'a> ShortSwarm<'a> {
         json::swarm(&self.entry.presentation(), &self.report, self.seeds);
     }
 
-    /// Explains a failure. For a violation, prints the counterexample and the command that
-    /// reproduces it. Otherwise lists the required events that no walk reached.
+    /// Explains a failure. Prints either a counterexample and the command that reproduces it, or
+    /// the reachability properties that no walk satisfied.
     pub fn print_violation(&self, line: &CommandLine) {
         if self.outcome() == Outcome::NotAsExpected && !self.report.shows_bug() {
             for missing in (self.report.properties.iter()).filter(|it| it.holds == Some(false)) {

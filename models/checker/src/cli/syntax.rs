@@ -81,7 +81,7 @@ pub fn command(line: &CommandLine) -> Command {
         .subcommands(unless_replaced(completions()))
 }
 
-/// The flags of the commands that search. They are global, so they may come before the command.
+/// The flags that control a search. They are global, so they may precede the subcommand.
 pub fn search_flags() -> [Arg; 11] {
     let flag = |name: &'static str| {
         Arg::new(name)
@@ -246,8 +246,8 @@ fn check(line: &CommandLine) -> Command {
     with_checked_models(line, check.args(&flags), &flags)
 }
 
-/// Gives `command` an optional subcommand for each model, which also accepts `arguments`. Without a
-/// subcommand, `command` checks all models.
+/// Adds a subcommand for each model to `command`. Each subcommand accepts `arguments`. If the user
+/// names no model, `command` checks all models.
 fn with_checked_models(line: &CommandLine, command: Command, arguments: &[Arg]) -> Command {
     let check = command
         .subcommand_value_name("MODEL")

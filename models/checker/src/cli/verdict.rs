@@ -1,4 +1,4 @@
-//! The words for a property's kind and verdict.
+//! Formats a property's kind and verdict for display.
 
 use console::{Style, StyledObject};
 
@@ -31,7 +31,7 @@ pub fn rank(property: &PropertyReport) -> u8 {
     }
 }
 
-/// A verdict, as people see it.
+/// The verdict to display.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub enum Shown {
     Holds,

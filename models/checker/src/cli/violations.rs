@@ -17,8 +17,7 @@ pub struct Violations<'a> {
     what: &'a str,
     /// Whether the user requested only this instance. If not, expected violations are omitted.
     is_alone: bool,
-    /// The properties violated so far. The flag is true if the violation is waiting to be
-    /// announced.
+    /// Each property violated so far, and whether its announcement is still pending.
     known: Mutex<Vec<(&'static str, bool)>>,
 }
 

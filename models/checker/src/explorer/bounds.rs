@@ -38,9 +38,9 @@ struct Change {
 #[derive(Serialize)]
 pub struct Bound {
     changes: Vec<Change>,
-    /// The URL query that opens the model with `changes` applied. The field `run` encodes the
-    /// user's run for that model.
+    /// The URL query that opens the model with `changes` applied.
     query: String,
+    /// The user's run, encoded for the changed model.
     run: String,
     actions: Vec<Disabled>,
 }

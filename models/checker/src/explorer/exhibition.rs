@@ -83,7 +83,7 @@ impl Exhibition {
         self.trail.follow(&self.opened.exhibit, numbers, from)
     }
 
-    /// The response of `/api/graph`. The graph always has the run's last state.
+    /// The response of `/api/graph`. The graph always includes the last state of the given run.
     pub fn graph(&self, numbers: &RunNumbers) -> Result<Value, NoSuchRun> {
         let exhibit = &self.opened.exhibit;
         let end = self.follow(numbers, numbers.actions.len().saturating_sub(STEPS_BEFORE))?;

@@ -58,7 +58,7 @@ impl Free {
         Ok((Opened { about, exhibit }, Self { selection, play }))
     }
 
-    /// Whether `flag` is set to lift a bound, in which case the user cannot change it.
+    /// True if free play sets `flag` to lift a bound, so that the user cannot change the flag.
     pub fn fixes(&self, flag: &str) -> bool {
         pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
     }
@@ -74,7 +74,7 @@ pub struct WindowState {
     #[serde(flatten)]
     state: ShownState,
     scene: Option<Scene>,
-    /// The visible effect, if any, of each action in `state.next`, such as a crash.
+    /// For each action in `state.next`, the delivery, fault or recovery that it represents, if any.
     interventions: Vec<Option<Intervention>>,
     /// If the run has reached one of the model's limits, a sentence that names the limit.
     limit: Option<&'static str>,

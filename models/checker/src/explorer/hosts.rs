@@ -1,7 +1,7 @@
 //! Refuses the requests that another website makes through the user's browser.
 //!
-//! A foreign `Origin` shows a cross-site request. A foreign `Host` shows DNS rebinding, in which
-//! another site's name resolves to this machine.
+//! An unexpected `Origin` header indicates a cross-site request. An unexpected `Host` header
+//! indicates DNS rebinding, in which another site's name resolves to this machine.
 
 use std::net::IpAddr;
 

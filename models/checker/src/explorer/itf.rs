@@ -92,9 +92,8 @@ impl Opened {
         Ok(states.collect())
     }
 
-    /// Whether the cycle repeats with exactly the same exported values. This is tested by replaying
-    /// the cycle twice and comparing the two iterations. Comparing states with `==` is not enough,
-    /// because a quotient model compares their canonical forms.
+    /// Whether two iterations of the cycle export exactly the same values. Comparing states with
+    /// `==` is not enough, because under symmetry reduction `==` compares their canonical forms.
     fn repeats_exactly(&self, numbers: &RunNumbers, start: usize) -> bool {
         let (end, mut twice) = (numbers.actions.len(), numbers.clone());
         twice.actions.extend_from_within(start..);
@@ -130,8 +129,8 @@ fn variables(state: &ErasedState, panels: &[Panel]) -> Variables {
     if let [panel] = panels
         && panel.name == "state"
     {
-        // This is the default view, which has one panel for the whole state. That panel collapses
-        // small values into text, so parse the state's `Debug` output instead.
+        // By default, the Explorer shows the whole state in one panel. That panel collapses small
+        // values into text, so parse the state's `Debug` output instead.
         return match tree(&Tree::of(state)) {
             Json::Object(fields) if is_record(&fields) => fields,
             other => Map::from_iter([(panel.name.clone(), other)]),

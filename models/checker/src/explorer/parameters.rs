@@ -7,12 +7,11 @@ use serde_json::Value;
 use crate::families::entry::Entry;
 use crate::families::selection::{Selection, parser};
 
-/// A parameter with a single value.
+/// A model parameter whose value is a scalar.
 #[derive(Debug, Serialize)]
 pub struct Parameter {
     /// The flag, including its leading dashes.
     pub flag: String,
-    /// The heading of the parameter's group, if the parameter belongs to a group.
     group: Option<&'static str>,
     help: String,
     pub value: Value,

@@ -12,8 +12,7 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, InFlight, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
-/// The number of messages that may queue on a link that cannot deliver. If the model's bounds are
-/// lifted (free play), the scheduler drops the excess.
+/// If `is_free`, the scheduler drops messages from a blocked link that holds more than this many.
 const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
@@ -23,7 +22,7 @@ enum Class {
     Request,
     Timer,
     Repair,
-    /// A false timeout, or a request that gets in the way of others.
+    /// A premature timeout, or a request that interferes with others, such as an abort.
     Disruption,
     Crash,
     Partition,
@@ -156,9 +155,8 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether this step newly violates a safety property. Free play (the mode with lifted bounds)
-    /// ignores expected violations, because a weakly consistent object violates a dozen guarantees
-    /// by design.
+    /// Whether this step newly violates a safety property. If `is_free`, expected violations are
+    /// ignored, because a weakly consistent object violates a dozen guarantees by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

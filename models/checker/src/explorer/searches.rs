@@ -1,4 +1,4 @@
-//! The searches that a page starts in the background.
+//! Runs background searches for the Explorer's web page.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -41,12 +41,12 @@ const STEPS_MAX: usize = 1000;
 /// The page that the server shows at `/`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Front {
-    /// The first model.
+    /// The page of the default model.
     #[default]
     Model,
-    /// An overview with a card for each tour and each model.
+    /// An overview with a card for each guided tour and each model.
     Cards,
-    /// Stateright's Explorer of the first model.
+    /// Stateright's Explorer, showing the default model.
     Stateright,
 }
 
@@ -56,7 +56,7 @@ pub struct ServerSettings {
     pub front: Front,
     pub limits: Limits,
     pub allowed_hosts: Vec<String>,
-    /// The names and flags with which the first model was opened.
+    /// The names and flags that select the default model.
     pub first: Option<Selection>,
 }
 
@@ -67,7 +67,7 @@ pub struct Server {
     /// The other open models. The `bool` in the key is true for free play, the mode that lifts a
     /// model's bounds.
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
-    /// Each model's item of `/api/models`, computed on first use.
+    /// Caches each model's JSON entry in the response of `/api/models`.
     listed: Vec<OnceLock<String>>,
     /// The latest search. Only one search runs at a time.
     search: Mutex<Option<Arc<Search>>>,
@@ -246,7 +246,7 @@ impl Server {
             let position = claim.parse().ok().filter(|position| *position < count);
             position.ok_or_else(|| Refused(400, format!("there is no property {claim}")))
         });
-        // The lock is held throughout, so that concurrent requests agree on the latest search.
+        // Hold the lock while starting the search, so that the last one started is the one kept.
         let mut latest = lock(&self.search);
         let started = exhibition.searches.start(claim.transpose()?, self.limits);
         if let Some(previous) = latest.replace(started) {
@@ -255,8 +255,8 @@ impl Server {
         Ok(())
     }
 
-    /// Forwards a request to Stateright's Explorer. Stateright's page omits the query from its own
-    /// requests, so the model is then taken from the query in the `Referer` header.
+    /// Forwards a request to Stateright's Explorer. The query string selects the model. Requests
+    /// from Stateright's page have no query string, so the one in `Referer` is used instead.
     fn stateright(&self, request: &Request, path: &str) -> Result<Response, Refused> {
         let referrer = request
             .header("Referer")
@@ -311,8 +311,8 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
 
 /// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // Only free play (the mode with lifted bounds) may start in the middle of a run, because it has
-    // no liveness properties. Their status would depend on the omitted steps.
+    // A window omits earlier steps, on which the status of a liveness property depends. It
+    // therefore needs `play=free`, which lifts the model's bounds and has no liveness properties.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,
@@ -362,7 +362,7 @@ fn diagram(
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
     let from = parsed(query, "from", "a number of steps")?;
-    // Honour `from` only in free play, the mode with lifted bounds. Other models may be unable to
+    // Ignore `from` unless the query has `play=free`. In the default mode, a model may be unable to
     // draw a run that starts in a non-initial state.
     let diagram = match from.filter(|_| exhibition.free.is_some()) {
         Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),

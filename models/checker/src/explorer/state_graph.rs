@@ -22,7 +22,7 @@ const WHOLE_MAX: usize = 120;
 const NEARBY_MAX: usize = 16;
 /// The number of preceding steps to include in the graph around a run's last state.
 pub const STEPS_BEFORE: usize = 2;
-/// The limit on the edges, for models with many transitions between few states.
+/// The maximum number of edges. Even a few states can have many transitions.
 const EDGES_MAX: usize = 400;
 
 /// The sizes of the labels, in pixels. They match the page's style sheet.
@@ -44,13 +44,13 @@ pub struct StateGraph {
 struct Node {
     #[serde(skip)]
     state: ErasedState,
-    /// A run to the state.
+    /// A run that reaches the state, encoded as in a URL (`0/3/1`).
     run: String,
     words: Vec<String>,
     processes: Vec<Panel>,
     /// The number of messages in flight, if the model has a network.
     messages: Option<usize>,
-    /// The positions of the invariants that the state violates.
+    /// The violated invariants, as indices into the model's properties.
     violates: Vec<usize>,
     /// Whether the graph omits some of this state's transitions.
     is_cut_off: bool,

@@ -406,7 +406,7 @@ fn the_api_tells_runs_searches_beside_and_passes_stateright_on() {
         "this model has no sequence diagram"
     );
     assert_eq!(get("nowhere").0, 404);
-    // The model is served without an `Entry`, so each title is the property's name.
+    // The model has no catalogue `Entry` to supply titles, so `title` falls back to `name`.
     assert_eq!(
         get("api/subject").1["claims"][0],
         serde_json::json!({

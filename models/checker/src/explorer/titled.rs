@@ -15,7 +15,6 @@ use crate::reports::presentation::Presentation;
 /// Maps the names of a model's properties and fairness assumptions to human-readable titles.
 pub struct Titles(Option<Presentation>);
 
-/// A property or a fairness assumption with its title.
 #[derive(Serialize)]
 struct Titled<T> {
     #[serde(flatten)]

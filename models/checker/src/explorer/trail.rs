@@ -1,5 +1,5 @@
-//! Replays runs incrementally. With a model's bounds lifted, a run can have thousands of steps. The
-//! runs of consecutive requests differ only at the end, so their common prefix is reused.
+//! Replays runs incrementally, because a run of an unbounded model can have thousands of steps.
+//! Consecutive HTTP requests name runs that differ only at the end, so the common prefix is reused.
 
 use std::sync::Mutex;
 

@@ -9,7 +9,7 @@ use super::entry::{Entry, Subject};
 use crate::reports::listed::UsageError;
 use crate::reports::report::is_liveness;
 
-/// Flags of a model's parameters: each long name, with its value if it takes one.
+/// A list of model flags, as pairs of a long name and an optional value.
 #[derive(Clone, Debug, Default)]
 pub struct FlagList(pub Vec<(String, Option<String>)>);
 
@@ -71,9 +71,8 @@ impl FlagList {
     }
 }
 
-/// Builds the error for flags that the model rejects with the reason `why`. The reason may mention
-/// flags that came from the instance rather than from the user. The error then begins with the
-/// instance's name and the values of those flags.
+/// Turns the model's validation message `why` into a usage error. If `why` mentions flags that the
+/// user did not give, the error first lists the values that the instance gives them.
 pub(super) fn conflict(
     entry: &dyn Entry,
     (instance, parameters): (&str, Value),
@@ -102,8 +101,7 @@ pub(super) fn conflict(
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,
-    /// If the check falls back to another method of checking liveness, this says why the model's
-    /// preferred method does not apply.
+    /// The reason why the model's preferred liveness method does not apply, if another is used.
     pub fallback: Option<String>,
 }
 

@@ -22,25 +22,25 @@ pub trait AnyModel {
     /// Searches for a violation of `mutant.breaks`. `self` must be the mutant's model.
     fn check_mutant(&self, mutant: &MutantSummary, options: &Options<'_>) -> MutantReport;
 
-    /// Like [`check`](Self::check), with all settings. By default it uses only `settings.options`.
+    /// Like [`check`](Self::check), but takes `Settings`. The default uses only `settings.options`.
     fn check_with(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> CheckReport {
         self.check(named, engine, &settings.options)
     }
 
-    /// Like [`check_with`](Self::check_with), but adds the results that [`CheckReport`] lacks.
+    /// Like [`check_with`](Self::check_with), but also reports details such as worst-case times.
     #[doc(hidden)]
     fn report(&self, named: Named, engine: Engine, settings: &Settings<'_>) -> Report {
         self.check_with(named, engine, settings).into()
     }
 
-    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only
+    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default uses only
     /// `settings.options`.
     fn check_mutant_with(&self, mutant: &MutantSummary, settings: &Settings<'_>) -> MutantReport {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether a single run uses all the features and faults that `_signs` describes. Returns
-    /// `None` if the search reaches the state limit before it can decide.
+    /// Whether some run uses all the given features and faults. Each `Sign` detects one of them.
+    /// Returns `None` if the search reaches the state limit before it can decide.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
@@ -138,7 +138,7 @@ where
     Box::new(Buildable(build, shows))
 }
 
-/// A function that builds a model, paired with the Explorer's view of that model.
+/// `F` builds a model, and `S` renders that model in the Explorer.
 struct Buildable<F, S>(F, S);
 
 impl<M, F, S> Runner for Buildable<F, S>
@@ -169,9 +169,8 @@ where
     }
 }
 
-/// Checks a model's properties with the given engine. `describe` formats a run for the report. With
-/// Quorate's engine, this also returns the result of `finally`, which receives the model and the
-/// finished search.
+/// Checks a model's properties. `describe` formats a run for the report. With Quorate's engine,
+/// also calls `finally` on the model and the finished search, and returns that call's result.
 #[doc(hidden)]
 pub fn check_and<M, T>(
     named: Named,

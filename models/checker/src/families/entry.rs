@@ -20,7 +20,7 @@ use crate::search::{Options, Settings};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum ActorMutant {
-    /// The mutant violates its property once the flags in the string are added to its instance.
+    /// The mutant can be checked. The string holds the extra flags that expose its bug.
     Exposed(MutantSummary, String),
     /// The named mutant needs a feature that `ActorModel` lacks, such as "a buffered disk".
     Needs(&'static str, &'static str),
@@ -68,7 +68,7 @@ pub trait Entry: Sync {
     /// The mutants.
     fn mutants(&self) -> Vec<MutantSummary>;
 
-    /// The guided tours.
+    /// The Explorer's guided tours: sequences of runs with commentary.
     fn tours(&self) -> Vec<Tour>;
 
     /// See [`Family::SWARM`](crate::entry::Family::SWARM).
@@ -119,7 +119,7 @@ pub trait Entry: Sync {
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError>;
 
-    /// Like [`check`](Self::check), with all settings. By default it uses only `settings.options`.
+    /// Like [`check`](Self::check), but takes `Settings`. By default, only their `options` apply.
     ///
     /// # Errors
     ///
@@ -134,7 +134,7 @@ pub trait Entry: Sync {
         self.check(instance, flags, engine, &settings.options)
     }
 
-    /// Like [`check_with`](Self::check_with), but adds the results that [`CheckReport`] lacks.
+    /// Like [`check_with`](Self::check_with), but returns the more detailed `Report`.
     #[doc(hidden)]
     fn report(
         &self,
@@ -160,8 +160,8 @@ pub trait Entry: Sync {
     fn check_mutant(&self, mutant: &str, options: &Options<'_>)
     -> Result<MutantReport, UsageError>;
 
-    /// Like [`check_mutant`](Self::check_mutant), with all settings. By default it uses only
-    /// `settings.options`.
+    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. By default, only their
+    /// `options` apply.
     ///
     /// # Errors
     ///

@@ -99,8 +99,8 @@ pub trait Family: Sync {
     /// Guided tours through runs of the model, in the format of [`read_tours`].
     const TOURS: &'static str = "";
 
-    /// The flags of a swarm: random walks, each with a random subset of the model's features. The
-    /// default run takes a short swarm, and `simulate --swarm` a longer one. Empty for no swarm.
+    /// Configures swarm testing: random walks, each with a random subset of the model's features.
+    /// The default run takes a few walks, and `simulate --swarm` takes more. Empty to disable.
     ///
     /// Every flag needs a value, and a later value replaces an earlier one. Every combination must
     /// be valid in the default instance. Lines that begin with `#` are comments.
@@ -150,20 +150,20 @@ pub trait Family: Sync {
     /// * `never NAME,NAME: REASON`: Combinations with all these names have no instance.
     /// * `symmetry: FLAGS`, `deep: FLAGS`: The flags for symmetry reduction, and the bounds of
     ///   `--deep`.
-    /// * `deep instances: NAME NAME`: The written instances that `--deep` adds. Quorate's own
+    /// * `deep instances: NAME NAME`: The `instances()` that `--deep` adds. Quorate's own
     ///   models mark them in `instances.txt` instead.
-    /// * `subsumption instances: NAME`, `merging instances: NAME`: The written instances that use
+    /// * `subsumption instances: NAME`, `merging instances: NAME`: The `instances()` that use
     ///   these searches.
     /// * `search: subsumption`: The search of the generated instances. By default it is the full
     ///   search.
     /// * `states per instance: COUNT`: The state limit of a generated default instance. An instance
-    ///   for a required cell may have three times as many.
+    ///   for a required cell (one feature, or two for fault-free safety) may have triple that.
     /// * `states per column: COUNT`: The state budget for optional cells. Each fault has one such
     ///   budget for safety and one for liveness.
     /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
-    /// The generated instances of the default run: the file that `coverage --generate` writes.
+    /// The file that `coverage --generate` writes: the generated instances to check by default.
     const COMBINATIONS: &'static str = "";
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
@@ -173,8 +173,7 @@ pub trait Family: Sync {
         Vec::new()
     }
 
-    /// Whether `tables` shows the verdicts. If so, `check MODEL` prints the tables instead of a
-    /// list of properties.
+    /// Whether `tables` includes the verdicts, so that `check MODEL` omits its list of properties.
     const TABULATES_REFUTED: bool = false;
 
     /// The titles, bounds and headline properties to display. By default, reports show the raw
@@ -241,9 +240,8 @@ impl<P: Serialize> Chosen<P> {
     }
 }
 
-/// Selects the search algorithm. Unless the user requests a specific algorithm, an unmodified
-/// instance uses its declared one (by default the full search), so that the state count matches the
-/// recorded count.
+/// Selects the search algorithm: the user's choice, or else the instance's declared one. Without
+/// either, an unmodified instance uses the full search, to reproduce its recorded state count.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);
@@ -257,11 +255,10 @@ fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Sear
     }
 }
 
-/// Turns on symmetry reduction if the user has changed the instance's parameters and the model
-/// allows subsumption. An explicit symmetry flag takes precedence.
+/// Turns on symmetry reduction if the user has changed the instance's parameters and
+/// `allows_subsumption` is true. An explicit symmetry flag takes precedence.
 ///
-/// Symmetry reduction skips liveness properties. That loses nothing here, because a check that
-/// allows subsumption has none.
+/// Symmetry reduction skips liveness properties, but `allows_subsumption` implies there are none.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut Chosen<F::Parameters>,

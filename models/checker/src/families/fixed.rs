@@ -1,4 +1,4 @@
-//! An instance that is built from a separate model, and so ignores its family's parameters.
+//! An instance that builds its own model, and so ignores the parameters of its `Family`.
 
 use std::fmt::{self, Debug};
 

@@ -11,14 +11,14 @@ pub use crate::reports::listed::Named;
 use crate::reports::listed::{InstanceSummary, UsageError};
 use crate::search::Search;
 
-/// A named instance.
+/// A named set of parameter values for a model.
 #[derive(Clone, Debug)]
 pub struct Instance<P> {
     /// The instance's name.
     pub name: &'static str,
     /// The purpose of the instance, in a line.
     pub summary: &'static str,
-    /// The flags that override the default parameters, if the instance was written as flags.
+    /// The flags that override the default parameters. `Instance::new` leaves this empty.
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
@@ -65,7 +65,7 @@ impl<P: Serialize> Instance<P> {
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Extended<P, X> {
-    /// The parameters whose struct cannot change.
+    /// The parameters that are already part of the public API.
     #[serde(flatten)]
     pub released: P,
     /// The parameters that were added later.
@@ -74,7 +74,7 @@ pub struct Extended<P, X> {
 }
 
 impl<P, X> Extended<P, X> {
-    /// Combines both parts. `From<P>` gives the added parameters their defaults.
+    /// Combines `released` and `added`. To leave `added` at its default, use `From<P>` instead.
     pub fn new(released: P, added: X) -> Self {
         Self { released, added }
     }
@@ -196,7 +196,7 @@ pub struct Placement {
     pub instance: &'static str,
     /// Whether `--deep` checks this instance in addition to the default ones.
     pub is_deep: bool,
-    /// `None` for the full search.
+    /// The search algorithm, or `None` for the plain exhaustive search.
     pub search: Option<Search>,
 }
 
@@ -272,7 +272,6 @@ pub fn with_flags<P: Args>(mut parameters: P, flags: &ArgMatches) -> Result<P, U
     }
 }
 
-/// An instance's name, followed by its overridden parameters.
 fn name_with_changes<P: Serialize>(instance: &Instance<P>, parameters: &P) -> String {
     let own = json(&instance.parameters);
     let all = json(parameters);

@@ -26,7 +26,7 @@ use crate::search::model_stepper::explore_model;
 use crate::search::simulate::take_walks;
 use crate::search::stateright_engine::StaterightSearch;
 
-/// Why subsumption does not apply to a model.
+/// The reason shown to the user when subsumption does not support this kind of model.
 pub const NO_PROTOCOL: &str = "it needs a protocol in Quorate's own environment, or an `ActorModel` whose properties ignore the network";
 
 const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: use `mutants`.";
@@ -35,7 +35,7 @@ const NEEDS_SEARCH: &str = "Random walks cannot decide this kind of property: us
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Request<'a> {
-    /// The names and parameters for the report.
+    /// The model's name, the instance's name and the parameters, for the report.
     pub named: Named,
     /// The checker to use. Only Quorate's engine supports random walks.
     pub engine: Engine,
@@ -74,7 +74,7 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The result of a [`Request`]. The reports and counters of the public API are derived from it.
+/// The result of a [`Request`]. The public `CheckReport` and `MutantReport` are derived from it.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
@@ -88,13 +88,13 @@ pub struct Report {
     pub settled: Vec<Settled>,
     /// The worst-case time to reach each liveness goal, computed from the timers' durations.
     pub worst_cases: Vec<WorstCase>,
-    /// Notes on the effect of each restriction of an actor model, and on timers that never fired.
+    /// Notes on the steps that an actor model's restrictions removed, and on unfired timers.
     pub restrictions: Vec<String>,
     /// An actor model's assumption about message delays.
     pub timing: Option<&'static str>,
     /// A note on how the search used symmetry between actors, or why it used none.
     pub symmetry: Option<String>,
-    /// A note on how far the round-by-round search got, or why that search was not used.
+    /// A note on the progress of the search that `by_rounds` enables, or on why it was not used.
     pub rounds: Option<String>,
     /// If the search stopped because the state space looks infinite, these lines show a run and the
     /// parts of the state that keep growing.
@@ -174,17 +174,17 @@ impl Report {
         self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
-    /// See [`CheckReport::tuples`].
+    /// The number of distinct states when messages are ignored, if the search used subsumption.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption.map(|it| it.tuples)
     }
 
-    /// See [`CheckReport::is_merged`].
+    /// Whether the search merged states by taking the union of their message sets.
     pub fn is_merged(&self) -> bool {
         self.subsumption.is_some_and(|it| it.is_merged)
     }
 
-    /// Whether the search exhausted the states, or stopped where the user asked it to.
+    /// True if the search visited every state or if it stopped where the user asked.
     pub(crate) fn is_complete(&self) -> bool {
         self.exhausted || self.stop.is_some_and(Stop::is_requested)
     }
@@ -217,14 +217,14 @@ impl Report {
             mutant: mutant.mutant,
             breaks: mutant.breaks,
             instance: mutant.instance,
-            // Test the verdict, because a violated reachability property has no counterexample.
+            // Use `holds`, because a violated reachability property has no counterexample.
             found: holds == Some(false),
             panic: self.check.panic,
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            // Even a finished search can leave the property undecided, because it hit a bound or a
-            // reduction's condition failed. `reason` is then non-empty.
+            // A finished search leaves the property undecided if a run hit a bound of the model or
+            // if a reduction failed its soundness check. `reason` is then non-empty.
             complete: (holds.is_some() || reason.is_empty())
                 && matches!(
                     self.stop,
@@ -268,7 +268,7 @@ impl From<CheckReport> for Report {
 /// The result of a search or of random walks. The second field counts the walks, if any.
 pub type Searched<M> = (Exploration<M>, Option<u64>);
 
-/// Performs a check. `search` visits the model's states, and `describe` puts a run into words.
+/// Performs a check. `search` visits the model's states, and `describe` formats a run.
 pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
     request: &Request<'a>,
     parts @ (_, properties, _): Parts<'_, M>,
@@ -307,7 +307,7 @@ pub fn run<'a, M: Model<State: PartialEq, Action: Clone + Debug + PartialEq>>(
     report
 }
 
-/// Calls [`run`] with the request's engine and properties. `inspect` receives the typed result.
+/// Calls [`run`] with the request's engine and properties. `inspect` sees the raw search result.
 pub fn run_model<M: Checkable>(
     request: &Request<'_>,
     mut claimed: Claimed<M>,
@@ -355,7 +355,7 @@ pub fn search_by_stateright<M: Checkable>(
     )
 }
 
-/// Runs Quorate's search or random walks on a plain `Model`, which has no specialised `Stepper`.
+/// Runs Quorate's search or random walks, using only the methods of the `Model` trait.
 pub(crate) fn explore_or_walk<M>(parts: Parts<'_, M>, settings: &Settings<'_>) -> Searched<M>
 where
     M: Model + Sync,

@@ -1,4 +1,4 @@
-//! The order in which lists present a model's instances.
+//! Groups a model's instances into sections for display.
 
 use super::entry::Entry;
 use super::features::declared;
@@ -8,7 +8,7 @@ use crate::reports::listed::InstanceSummary;
 pub struct Sections {
     /// The instances that the model highlights, in the order of its `Presentation`.
     pub headline: Vec<InstanceSummary>,
-    /// The other instances that are written in the model's source.
+    /// The remaining instances that the model declares explicitly.
     pub other: Vec<InstanceSummary>,
     /// The instances that are generated from combinations of features and faults.
     pub generated: Vec<InstanceSummary>,

@@ -47,13 +47,12 @@ fn flags(declaration: &str, seed: u64) -> String {
         .join(" ")
 }
 
-/// Runs the swarm's random walks, and returns a report and the number of walks taken. If a walk
-/// finds a violation, the first such walk supplies the report. Otherwise the reports of all walks
-/// are summed.
+/// Runs random walks, each with a random subset of features. Returns a report and the number of
+/// walks. The report describes the first walk with a violation, or else sums all walks.
 ///
 /// # Errors
 ///
-/// If the model has no swarm, or a walk's flags are invalid.
+/// If the model does not declare `Family::SWARM`, or a walk's flags are invalid.
 pub fn run(
     entry: &dyn Entry,
     walks: Walks,

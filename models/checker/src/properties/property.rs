@@ -7,7 +7,7 @@ use derive_where::derive_where;
 use serde::Serialize;
 use stateright::Model;
 
-/// The name of the property which checks that a quotient preserves transitions.
+/// The name of the property which checks that equivalent states have equivalent transitions.
 pub const SAME_STEPS: &str =
     "states that are taken for one have the same steps (one class in eight is asked)";
 
@@ -26,7 +26,7 @@ pub type OnStep<M> = Arc<
         + Send
         + Sync,
 >;
-/// A state predicate that also takes the index of a case, such as a process.
+/// A state predicate with an extra index argument, such as a process number.
 pub type OnCase<M> = Arc<dyn Fn(&M, &<M as Model>::State, usize) -> bool + Send + Sync>;
 /// Maps an action to its fairness class, if it has one.
 pub type ClassOf<M> = Arc<dyn Fn(&M, &<M as Model>::Action) -> Option<u64> + Send + Sync>;
@@ -159,7 +159,7 @@ impl<M: Model> Condition<M> {
         matches!(self, Condition::Sometimes(_) | Condition::SomeStep(_))
     }
 
-    /// Whether a state is an example or a counterexample of the condition.
+    /// True if `state` violates an `Always` condition or satisfies a `Sometimes` condition.
     pub(crate) fn is_shown_by(&self, model: &M, state: &M::State) -> bool {
         match self {
             Condition::Always(holds) => !holds(model, state),
@@ -168,7 +168,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a step is an example or a counterexample of the condition.
+    /// True if the step violates an `EveryStep` condition or satisfies a `SomeStep` condition.
     pub(crate) fn is_shown_by_step(
         &self,
         model: &M,
@@ -183,8 +183,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// How many indexes a *leads to* is quantified over, such as one per process. Returns 1 for any
-    /// other condition.
+    /// The `cases` of a `LeadsTo`, or 1 for any other condition.
     pub(crate) fn cases(&self) -> usize {
         match *self {
             Condition::LeadsTo { cases, .. } => cases,
@@ -192,7 +191,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a state meets the liveness goal for `case`.
+    /// Whether `state` satisfies the liveness goal. Only `LeadsTo` uses the index `case`.
     pub(crate) fn is_goal(&self, model: &M, state: &M::State, case: usize) -> bool {
         match self {
             Condition::Eventually(goal)
@@ -206,7 +205,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// Whether a state meets the trigger of a *leads to* for `case`.
+    /// Evaluates the `trigger` of a `LeadsTo`. False for any other condition.
     pub(crate) fn is_trigger(&self, model: &M, state: &M::State, case: usize) -> bool {
         match self {
             Condition::LeadsTo { trigger, .. } => trigger(model, state, case),
@@ -327,7 +326,7 @@ impl<M: Model> Debug for Fairness<M> {
 }
 
 impl<M: Model> Fairness<M> {
-    /// Weak fairness of each class.
+    /// Assumes weak fairness for each group of actions that `class` maps to the same number.
     pub fn weak(
         name: &'static str,
         class: impl Fn(&M, &M::Action) -> Option<u64> + Send + Sync + 'static,
@@ -339,7 +338,7 @@ impl<M: Model> Fairness<M> {
         }
     }
 
-    /// Strong fairness of each class.
+    /// Assumes strong fairness for each group of actions that `class` maps to the same number.
     pub fn strong(
         name: &'static str,
         class: impl Fn(&M, &M::Action) -> Option<u64> + Send + Sync + 'static,
@@ -382,8 +381,8 @@ impl<M: Model> Claimed<M> {
         (&self.model, &self.properties, &self.fairness)
     }
 
-    /// Drops the properties that are not in `names`, except the quotient's soundness check
-    /// (`SAME_STEPS`). If `names` is `None`, all properties are kept.
+    /// Keeps only the properties in `names`, or all if it is `None`. Always keeps `SAME_STEPS`,
+    /// which checks that the state-space reduction is sound.
     #[doc(hidden)]
     pub fn select(&mut self, names: Option<&[&str]>) {
         let Some(names) = names else {

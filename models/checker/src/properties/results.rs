@@ -68,9 +68,8 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the panic occurred. `None` if there was no state yet,
     /// or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action that was being processed when the model panicked. This includes evaluating
-    /// properties on the step and on its next state. `None` if the panic occurred while examining
-    /// the run's last state or listing that state's actions.
+    /// The action whose execution or property checks panicked, including checks of its next state.
+    /// `None` if the panic occurred while examining the run's last state or listing its actions.
     pub action: Option<M::Action>,
 }
 
@@ -168,7 +167,7 @@ pub struct Verdict<M: Model> {
 }
 
 impl<M: Model> Verdict<M> {
-    /// Derives the verdict on `property` from `witness` and `is_decided`.
+    /// Creates a verdict. `is_decided` says whether the absence of a `witness` is conclusive.
     pub(crate) fn new(property: Property<M>, witness: Option<Run<M>>, is_decided: bool) -> Self {
         let example = property.condition.witness_is_example();
         let answer = match witness {
@@ -226,7 +225,7 @@ pub struct Exploration<M: Model> {
     /// The number of stored transitions between distinct states. It is 0 without liveness
     /// properties.
     pub steps: usize,
-    /// The number of fairness classes that the search encountered, over all assumptions.
+    /// The number of fairness classes found. Each is a set of actions that must be treated fairly.
     pub classes: usize,
     /// The peak memory use, excluding the frontier.
     pub memory: Memory,

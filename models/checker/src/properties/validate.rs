@@ -85,7 +85,6 @@ pub(crate) fn steps<M: Model>(
     steps.map(|(from, (action, to))| (from, action, to))
 }
 
-/// Whether some action leads from one state to another, within the boundary.
 fn leads_to<M: Model>(model: &M, from: &M::State, to: &M::State) -> bool
 where
     M::State: PartialEq,
@@ -192,11 +191,11 @@ where
 pub(crate) enum Treated {
     /// None of the actions is enabled in the cycle.
     Disabled,
-    /// Each class that is enabled is taken.
+    /// The cycle takes an action from each fairness class that it enables.
     Taken,
-    /// A class is never taken but is sometimes disabled, which weak fairness allows.
+    /// Some fairness class is never taken, but is disabled at times. Weak fairness allows this.
     Interrupted,
-    /// A class is not taken, though the assumption demands it.
+    /// The cycle is unfair: it starves a fairness class.
     PutOffForEver,
 }
 

@@ -172,7 +172,7 @@ pub enum NoSuchRun {
 /// The effect of an action.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) enum Leads {
-    /// The action changes the state. The field is its index among such actions.
+    /// The action changes the state. The field is its index among the state-changing actions.
     On(usize),
     /// The action leaves the state unchanged.
     Nowhere,

@@ -14,9 +14,9 @@ pub enum Standing {
     Holds,
     /// The state, the step to it, or the infinite run violates the property.
     Violated,
-    /// The state, or the step to it, is an example of the reachability property.
+    /// The state, or the step to it, is a witness of the reachability property.
     Example,
-    /// The state, or the step to it, is not an example of the reachability property.
+    /// The state, or the step to it, is not a witness of the reachability property.
     Elsewhere,
     /// The liveness property is waiting for its goal.
     Pending,
@@ -131,8 +131,8 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             of_states(&|at, _| {
                 let so_far = &states[..=at];
-                // The property has one trigger and one goal per `case`. Find the first trigger
-                // since the goal last held, because that trigger is still waiting.
+                // `case` selects one of the property's (trigger, goal) pairs. Find the earliest
+                // state in which the trigger held and the goal has not held since.
                 let waits = |case: usize| {
                     let goals = so_far.iter().rposition(|state| goal(model, state, case));
                     let next = goals.map_or(0, |goal| goal + 1);
@@ -186,7 +186,6 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
     }
 }
 
-/// Describes the position in a run after `steps` steps.
 fn after(steps: usize) -> String {
     match steps {
         0 => "at the start".to_owned(),

@@ -53,7 +53,7 @@ impl Stop {
 }
 
 impl Display for Stop {
-    /// Writes the rest of the sentence "The search stopped".
+    /// Writes a phrase that completes the sentence "The search stopped …".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Search(end) => f.write_str(&end.stopped().unwrap_or_default()),
@@ -70,20 +70,20 @@ impl Display for Stop {
 /// from it only by having more messages.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Subsumption {
-    /// The number of distinct states when messages are ignored.
+    /// The number of distinct states, ignoring the messages in flight.
     pub tuples: usize,
     pub is_merged: bool,
 }
 
 impl Subsumption {
-    /// A report lists subsumption like a property, under one of these names. The second name
-    /// applies if the search also merged states.
+    /// A report records the use of subsumption as a pseudo-property with one of these names. The
+    /// array is indexed by `is_merged`.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",
     ];
 
-    /// Returns the `name` and the `reason` of the report entry that records subsumption.
+    /// Returns the `name` and `reason` fields of the `PropertyReport` that records subsumption.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))

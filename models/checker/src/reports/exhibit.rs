@@ -54,10 +54,10 @@ pub struct ShownState {
     /// The action that led to this state. `None` for the initial state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub action: Option<ShownAction>,
-    /// The events of that step, as sentences.
+    /// The events that `action` caused, as sentences.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<String>,
-    /// The parts of the state.
+    /// The state's contents, grouped into panels for display.
     pub panels: Vec<Panel>,
     /// The status of each property in this state, in the order of the properties.
     pub claims: Vec<Here>,
@@ -124,7 +124,7 @@ pub struct Exhibit {
 #[derive(Serialize)]
 pub(crate) struct Picture {
     scene: Option<Scene>,
-    /// The visible effect, if any, of each action in [`ShownState::next`], such as a crash.
+    /// For each action in [`ShownState::next`], its effect on the picture (such as a crash).
     pub interventions: Vec<Option<Intervention>>,
 }
 
@@ -152,7 +152,6 @@ pub(crate) struct Watched<'a> {
     pub worst_case: &'a dyn Fn(&'static str, Duration),
 }
 
-/// A concrete model with its view.
 struct TypedModel<M: Model, S> {
     model: Arc<M>,
     properties: Vec<Property<M>>,

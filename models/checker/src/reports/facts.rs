@@ -22,8 +22,8 @@ fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
     parts(state).filter(|part| !part[0].starts_with(NETWORK))
 }
 
-/// Returns the facts that explain a counterexample. There are none for an invariant, because only
-/// the model knows which parts of the final state the invariant reads.
+/// Returns the report lines that explain a counterexample. Returns none for an invariant, because
+/// only the model knows which parts of the final state the invariant reads.
 pub(super) fn of<M: Model>(
     model: &M,
     property: &Property<M>,
@@ -55,8 +55,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the run stutters at its end, `of_cycle` would list the final state. Skip that for an
-    // unexpected violation, whose report already prints the final state.
+    // If the run ends by stuttering, `of_cycle` would list the final state. The report already
+    // prints that state if the property was expected to hold.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

@@ -45,8 +45,8 @@ fn actions(run: &RunReport) -> Vec<String> {
     .collect()
 }
 
-/// Lists each growing part of the state, with a middle value and its newest value. Parts are
-/// matched across states by name, which is the first column of their text.
+/// Lists each growing part of the state, with one value from mid-run and its newest value. A part
+/// is identified across states by the first column of its printed form.
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

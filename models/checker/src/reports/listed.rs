@@ -68,5 +68,5 @@ impl UsageError {
     }
 }
 
-/// The names of a model and of an instance, and the instance's parameters.
+/// `(model name, instance name, parameters)`.
 pub type Named = (&'static str, String, serde_json::Value);

@@ -1,4 +1,4 @@
-//! A model that is open in the Explorer, with its names.
+//! Describes the model that is open in the Explorer.
 
 use std::fmt::{self, Debug};
 
@@ -11,7 +11,7 @@ use super::listed::MutantSummary;
 pub struct Opened {
     /// The names of the model, the instance and the mutant.
     pub about: About,
-    /// The model.
+    /// The type-erased model with its properties.
     pub exhibit: Exhibit,
 }
 

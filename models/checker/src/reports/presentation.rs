@@ -35,16 +35,16 @@ pub struct Presentation {
     /// The properties that the summary highlights. If there are fewer than two, the summary prints
     /// the whole model on one line.
     pub headlines: Vec<Headline>,
-    /// A property that several models have in common. The summary prints it once, after the last of
-    /// those models and with that model's bounds. That model must have at least two `headlines`.
+    /// A headline that several models share. The summary prints it once, after the last such model.
+    /// That last model supplies the bounds, and must have at least two `headlines`.
     ///
     /// The text may contain two placeholders. `{models}` becomes the models with the worst verdict,
     /// and `{program}` becomes the program's name.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// Describes only the main bounds, for a line of the summary. The argument holds the parameters
-    /// of each instance to describe. The summary always passes one instance.
+    /// A short form of `bounds` for the summary, with only the main bounds. The slice holds the
+    /// parameters of one or more instances. The summary always passes one.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
@@ -180,7 +180,7 @@ impl Headline {
         }
     }
 
-    /// Like `holds`, but covers only `instance`.
+    /// Creates a headline for a `property` that should hold in `instance`.
     pub fn holds_in(property: &'static str, instance: &'static str, text: &'static str) -> Self {
         Self {
             instance: Some(instance),

@@ -56,7 +56,7 @@ pub struct CheckReport {
     pub fairness: Vec<FairnessReport>,
     /// The duration of the search, in seconds.
     pub seconds: f64,
-    /// Each property that the engine can check.
+    /// The verdict on each property that the engine can check.
     pub properties: Vec<PropertyReport>,
     /// The properties that were skipped, because the engine or symmetry reduction does not support
     /// them.
@@ -82,7 +82,7 @@ pub enum Engine {
 pub struct States {
     /// Distinct states.
     pub unique: usize,
-    /// States generated, initial states and repetitions included.
+    /// The number of generated states, including initial states and duplicates.
     pub generated: usize,
     /// The number of breadth-first levels. For Stateright's depth-first search, it is the number of
     /// states on the longest run that was explored.
@@ -97,7 +97,7 @@ pub struct States {
 pub struct FairnessReport {
     /// The assumption's name.
     pub name: &'static str,
-    /// The strength of the assumption.
+    /// Weak or strong fairness.
     pub strength: Strength,
 }
 
@@ -154,8 +154,8 @@ impl PanicReport {
 pub struct PropertyReport {
     /// The property's name.
     pub name: &'static str,
-    /// The property's kind: always, sometimes, every step, some step, eventually, leads to,
-    /// infinitely often, eventually always, reduction.
+    /// One of "always", "sometimes", "every step", "some step", "eventually", "leads to",
+    /// "infinitely often", "eventually always", or "reduction" (a reduction's soundness check).
     pub kind: &'static str,
     /// Whether the property was expected to hold.
     pub expected: bool,
@@ -181,8 +181,8 @@ impl PropertyReport {
         Subsumption::NAMES.contains(&self.name)
     }
 
-    /// Whether the verdict is vacuous and therefore proves nothing. The check of a reduction is
-    /// exempt: a vacuous reduction removed nothing, so no other verdict depends on it.
+    /// True if the verdict is vacuous. A reduction's soundness check is exempt: if it is vacuous,
+    /// the reduction removed nothing, so no other verdict depends on it.
     pub(crate) fn is_worthless(&self) -> bool {
         self.vacuous && self.kind != "reduction"
     }
@@ -208,10 +208,10 @@ pub struct MutantReport {
     pub steps: Option<usize>,
     /// The duration of the search, in seconds.
     pub seconds: f64,
-    /// The bug, in a line.
+    /// A one-line description of the injected bug.
     #[serde(skip)]
     pub summary: &'static str,
-    /// Whether the search ended because all states were visited or the mutant was found.
+    /// True if the search visited every state or if it found the violation.
     #[serde(skip)]
     pub complete: bool,
     /// The shortest counterexample.
@@ -237,7 +237,7 @@ pub struct AddedTable {
     pub rows: Vec<Vec<Cell>>,
     /// A note below the table.
     pub footing: Option<&'static str>,
-    /// The table's data for JSON output, with one object per line.
+    /// The table's data as serialised JSON objects. Each is printed on its own line.
     pub objects: Vec<String>,
     /// Whether all searches behind the table were exhaustive.
     pub is_complete: bool,
@@ -261,7 +261,7 @@ impl std::fmt::Display for Cell {
     }
 }
 
-/// Data as a line of JSON.
+/// Serialises `data` as one line of JSON.
 pub fn json_line(data: &impl Serialize) -> String {
     serde_json::to_string(data).expect("reports are plain data")
 }
@@ -315,15 +315,14 @@ impl CheckReport {
         Stop::of_released(self.stopped.as_deref()?)
     }
 
-    /// Returns the number of distinct states when messages are ignored, if the search used
-    /// subsumption. In such a search, [`States::unique`] counts only the states that no other state
-    /// subsumes.
+    /// The number of distinct states, ignoring messages. `None` unless the search used subsumption,
+    /// in which case [`States::unique`] counts only the states that no other state subsumes.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }
 
-    /// Whether the search merged states by uniting their message sets. A merged state may be
-    /// unreachable.
+    /// Whether the search merged states by taking the union of their message sets. A merged state
+    /// may be unreachable.
     pub fn is_merged(&self) -> bool {
         self.subsumption().is_some_and(|it| it.is_merged)
     }
@@ -414,8 +413,7 @@ where
     report_of_parts(named, engine, claimed.parts(), exploration, None, describe)
 }
 
-/// Like [`check_report`], but takes the fields of a [`Claimed`] as a tuple. If `only` names a
-/// property, the report omits all other verdicts.
+/// Like [`check_report`]. If `only` names a property, the report omits all other verdicts.
 pub(crate) fn report_of_parts<M>(
     (name, instance, parameters): Named,
     engine: Engine,

@@ -36,7 +36,7 @@ pub struct RunReport {
 pub struct StepReport {
     /// The action, in words.
     pub action: String,
-    /// The events on the way to the next state, if the model reports them.
+    /// The events that occur during this step, if the model reports them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<String>,
     /// The next state, line by line.

@@ -1,5 +1,4 @@
-//! Describes a liveness property that holds no matter in which state the system stabilises. The
-//! check starts from each *tuple*, which is a state without its messages.
+//! Reports on a liveness property that holds regardless of the state at stabilisation.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -13,7 +12,7 @@ pub struct Settled {
     /// The maximum number of timeouts before the goal is reached. Timeouts that can repeat, such as
     /// idle heartbeats, are not counted.
     pub timeouts: u16,
-    /// The maximum number of those timeouts that start a campaign for leadership.
+    /// Like `timeouts`, but counts only the timeouts that start an election.
     pub campaigns: u16,
     /// The maximum number of processes that stay down.
     pub down_max: usize,

@@ -70,7 +70,7 @@ impl Brackets {
 /// characters.
 const SHORT: usize = 40;
 
-/// A value in words: its debug output without Rust's syntax.
+/// Returns the `Debug` output of `value` without Rust's syntax.
 pub fn words(value: &(impl Debug + ?Sized)) -> String {
     /// This inner function is not generic, so it is compiled only once.
     fn of_any(value: &dyn Debug) -> String {

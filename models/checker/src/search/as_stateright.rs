@@ -25,11 +25,10 @@ pub struct AsStateright<M: Model> {
     purpose: Purpose,
     /// Set this flag to end a search. The model then reports no actions in any state.
     pub(super) is_stopped: Arc<AtomicBool>,
-    /// How often the boundary has excluded a state.
+    /// The number of times that `within_boundary` has returned `false`.
     pub(super) excluded: AtomicUsize,
 }
 
-/// The part of Stateright that the model is given to.
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Purpose {
     /// One of Stateright's checkers. These stop as soon as every property has a witness, so the

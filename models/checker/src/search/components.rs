@@ -14,9 +14,9 @@ use crate::properties::Strength;
 pub struct FairStates {
     /// The states of all maximal fair components.
     pub all: BitSet,
-    /// The states in which a run may stutter forever, because no fair class is enabled.
+    /// The states in which a run may stutter forever: no action subject to fairness is enabled.
     pub dead_ends: BitSet,
-    /// Whether there is no fair component.
+    /// True if no fair component exists.
     pub is_empty: bool,
     /// The peak memory use of the search.
     pub bytes_peak: usize,
@@ -135,7 +135,7 @@ struct Search<'a> {
     /// The depth-first path. Each entry holds a state with its `IS_NOT_ROOT` flag, and the index of
     /// the state's next step.
     way: Segmented<[u32; 2]>,
-    /// States whose component is being found.
+    /// The visited states that are not yet assigned to a component.
     stack: Segmented<Number>,
 }
 
@@ -260,13 +260,13 @@ enum Fair {
 struct Judge<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],
-    /// For each class, the number of members in which it is enabled.
+    /// For each fairness class, the number of the component's states in which it is enabled.
     enabled: Vec<usize>,
-    /// For each class, the last member counted in `enabled`, so that no member counts twice.
+    /// For each fairness class, the last state counted in `enabled`. Prevents double counting.
     seen_in: Vec<usize>,
-    /// For each class, whether it is taken inside the component.
+    /// For each fairness class, whether it labels an edge inside the component.
     is_taken: Vec<bool>,
-    /// The classes seen in the current component. Only their counters need resetting.
+    /// The fairness classes seen in the current component. Only their counters need resetting.
     met: Vec<Class>,
 }
 

@@ -1,5 +1,5 @@
-//! Type-erased models. Stateright's checkers and both Explorers are large and generic over the
-//! model. Type erasure lets a program compile them once instead of once per model.
+//! Type-erased models. Stateright's checkers and the web UIs are large and generic over the model.
+//! Type erasure lets a program compile them once instead of once per model.
 
 use std::any::Any;
 use std::fmt::{self, Debug};

@@ -6,10 +6,10 @@ use foldhash::quality::FixedState;
 
 use super::FingerprintBits;
 
-/// The hash that identifies a state. The lower half of a 64-bit fingerprint is zero.
+/// The hash that identifies a state. With `FingerprintBits::Bits64`, the low 64 bits are zero.
 pub type Fingerprint = u128;
 
-/// The fingerprint of a state. It is the same in every run.
+/// Hashes a state with a fixed seed, so the result is reproducible.
 #[inline]
 pub fn fingerprint(state: &impl Hash, bits: FingerprintBits) -> Fingerprint {
     const SEED: u64 = 0x5155_4f52_4154_4521;

@@ -11,7 +11,7 @@ use crate::properties::Strength;
 pub type Class = u32;
 /// The class of the actions that no fairness assumption covers.
 pub const UNFAIR: Class = (1 << 31) - 1;
-/// The target of a step that leaves the model's boundary.
+/// The placeholder target of a step whose successor fails `within_boundary`.
 pub const OUTSIDE: Number = Number::MAX;
 
 const IS_LAST: u32 = 1 << 31;
@@ -44,14 +44,14 @@ impl Expansion {
         self.states.push((state, 0));
     }
 
-    /// Discards the most recent state, because its steps are incomplete.
+    /// Undoes the last `begin` and its steps, for a state whose expansion was interrupted.
     pub fn take_back(&mut self) {
         if let Some((_, steps)) = self.states.pop() {
             self.steps.truncate(self.steps.len() - steps as usize);
         }
     }
 
-    /// Adds a step from the most recent state.
+    /// Adds an outgoing step to the state that was last passed to `begin`.
     #[inline]
     pub fn step(&mut self, step: Step) {
         if let Some((_, steps)) = self.states.last_mut() {
@@ -65,7 +65,6 @@ impl Expansion {
 #[derive(Debug, Default)]
 pub struct Graph {
     first_steps: Segmented<u32>,
-    /// The target and the class of each step.
     steps: Segmented<(Number, Class)>,
 }
 

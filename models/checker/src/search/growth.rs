@@ -8,16 +8,16 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of an internal verdict, which carries an example of unbounded growth from the search to
-/// the report. Reports do not list this verdict.
+/// The name of a pseudo-property whose counterexample shows unbounded growth. It only passes that
+/// run to the report, which does not list the property.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
 /// A search that has generated fewer states than this is not worth interrupting.
 const GENERATED_MIN: usize = 100_000;
 /// The frontier is first measured at this depth, and then whenever the depth has doubled.
 const FIRST_DEPTH: usize = 128;
-/// The frontier counts as growing slowly if doubling the depth multiplies it by at most this
-/// factor. A model with three independent unbounded counters stays within the factor.
+/// The frontier counts as growing slowly if doubling the depth multiplies its size by at most this
+/// factor. The value allows cubic growth, as from three independent unbounded counters.
 const FACTOR_MAX: usize = 8;
 
 /// Detects a probably infinite state space, by comparing frontier sizes each time the depth
@@ -36,7 +36,7 @@ impl Growth {
     /// probably infinite.
     pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
 
-    /// Whether a witness of `property` ends the whole search.
+    /// Whether a violation of `property` ends the whole search.
     pub fn ends_search(settings: &Settings<'_>, property: &str) -> bool {
         property == Self::WITHIN_LIMITS && settings.options.stop_at.is_none()
     }
@@ -64,8 +64,7 @@ impl Growth {
             && before.is_some_and(|it| (it / 2..=it * FACTOR_MAX).contains(&progress.frontier))
     }
 
-    /// Wraps `run` in an internal verdict. A search appends this verdict to the others when it
-    /// stops because the state space looks infinite.
+    /// Wraps `run` in a verdict for `BOUNDED`, to report that the state space looks infinite.
     pub fn verdict<M: Model>(run: Option<Run<M>>) -> Verdict<M> {
         let property = Property::holds(BOUNDED, Condition::always(|_, _| true));
         Verdict {

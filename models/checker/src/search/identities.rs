@@ -20,8 +20,8 @@ const SHARING_MAX: usize = 256;
 
 /// How long the search compares states with `==` before it relies on hashes alone.
 ///
-/// `FirstStates` and `WhileMemoryLasts` keep comparing to the end in two situations: the model is
-/// an actor model, or a hash collision has been found.
+/// With `FirstStates` or `WhileMemoryLasts`, the search never stops comparing if the model is an
+/// actor model or if a hash collision has been found.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

@@ -1,10 +1,10 @@
-//! Liveness checking: finds a run to a fair component or a fair dead end that violates a property.
+//! Checks liveness by searching for a fair strongly connected component or a fair terminal state.
 //!
 //! A counterexample is a run that eventually stays in a fair component forever. Each kind of
 //! property defines the states where the violation may begin (*roots*), the states that the run may
 //! then visit (*allowed*), and the states that it must visit infinitely often (*must*):
 //!
-//! | claim | roots | allowed | must |
+//! | property | roots | allowed | must |
 //! | --- | --- | --- | --- |
 //! | eventually *goal* | initial states | without goal | |
 //! | *trigger* leads to *goal* | every state with trigger | without goal | |
@@ -22,7 +22,7 @@ use crate::properties::Strength;
 /// How many states `Space::region` prefetches and visits in one batch.
 const BATCH: usize = 32;
 
-/// The reachable states, numbered level by level, and their steps.
+/// The graph of reachable states. The states are numbered in breadth-first order.
 pub struct Space<'a> {
     /// The steps between the states.
     pub graph: &'a Graph,
@@ -32,7 +32,7 @@ pub struct Space<'a> {
     pub parents: &'a Segmented<Number>,
     /// For each fairness class, its strength and a sort key that is independent of thread timing.
     pub classes: &'a [(Strength, usize)],
-    /// Whether some step leaves the model's boundary.
+    /// Whether some step leads to a state that `Model::within_boundary` rejects.
     pub has_boundary: bool,
 }
 
@@ -48,7 +48,7 @@ pub struct Claim<'a> {
 /// The kind of a liveness property.
 pub enum Kind<'a> {
     Eventually,
-    /// The set contains the states in which the trigger is true.
+    /// The field is the set of states that satisfy the trigger (P in "P leads to Q").
     LeadsTo(&'a BitSet),
     InfinitelyOften,
     EventuallyAlways,
@@ -70,8 +70,8 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No fair run violates the property, but a bound or the model's boundary cuts some runs short.
-    /// The field is a shortest path to a state in which a bound disables a step, if there is one.
+    /// No fair run violates the property, but `Claim::bound` or `Model::within_boundary` truncates
+    /// some runs. The field is a shortest path to a `Claim::bound` state, if a run reaches one.
     Bound(Option<Vec<Number>>),
 }
 
@@ -132,7 +132,7 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // `way_to` allocates a table as large as `parents`, which may set the peak memory use.
+        // `way_to` allocates a table as large as `parents`, which may exceed the earlier peak.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -171,7 +171,7 @@ impl Space<'_> {
             _ => (0..states as Number).for_each(&mut add_root),
         }
         if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
-            // A violation of these kinds can begin in any allowed state, so the region is complete.
+            // Every `is_allowed` state is a root here, so a traversal would add nothing.
             return region;
         }
         let all_roots = region.clone();
@@ -259,9 +259,8 @@ impl Space<'_> {
         way
     }
 
-    /// Builds a fair cycle through `start` within the fair component `members`. It repeatedly walks
-    /// to the nearest state or step that fairness or `must` still requires, and then returns to
-    /// `start`. The cycle is empty if the run may stutter at `start`.
+    /// Builds a fair cycle through `start` within the strongly connected component `members`. The
+    /// cycle visits a state in `must`, if given. It is empty if the run may stutter at `start`.
     fn cycle(&self, start: Number, members: &BitSet, must: Option<&BitSet>) -> Vec<Step> {
         let mut open = Open::new(self, members, must);
         open.visit(start);
@@ -284,8 +283,8 @@ impl Space<'_> {
         cycle
     }
 
-    /// Returns the shortest walk within `members` to a wanted state or through a wanted step. For
-    /// each state, `is_wanted` is called first with `None`, and then with each outgoing step.
+    /// Returns a shortest path within `members` that ends in a state or step that `is_wanted`
+    /// accepts. `is_wanted(state, None)` tests a state, and `Some(step)` tests an outgoing step.
     fn walk(
         &self,
         start: Number,
@@ -326,13 +325,13 @@ impl Space<'_> {
     }
 }
 
-/// The obligations that a cycle has not yet met: fairness classes, and states that it must visit.
+/// The requirements that a partly built cycle must still meet to be a fair counterexample.
 struct Open<'a> {
     space: &'a Space<'a>,
     members: &'a BitSet,
-    /// The weakly fair classes. The cycle must take each one, or visit a state that disables it.
+    /// Weakly fair action classes. The cycle must take each one, or visit a state that disables it.
     weak: Vec<Class>,
-    /// Strong classes that the cycle must take.
+    /// Strongly fair action classes. The cycle must take an action from each one.
     strong: Vec<Class>,
     /// The cycle must visit one of these states.
     must: Option<&'a BitSet>,

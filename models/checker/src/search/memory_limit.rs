@@ -22,7 +22,7 @@ pub struct MemoryLimit {
 }
 
 impl MemoryLimit {
-    /// Measures the growth from this moment.
+    /// Creates a limit that lets resident memory grow by `bytes_max` from its current size.
     pub fn starting_now(bytes_max: usize) -> Self {
         Self {
             bytes_max,

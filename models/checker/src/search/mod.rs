@@ -2,14 +2,14 @@
 //!
 //! | job | modules |
 //! | --- | --- |
-//! | safety | `explore`, on `stepper`, `visited` and `fingerprint` |
-//! | steppers | `model_stepper` for any model, on `identities` |
+//! | safety | `explore`, which uses `stepper`, `visited` and `fingerprint` |
+//! | computing successors in any model | `model_stepper`, which uses `identities` |
 //! | the searches of an `ActorModel` | `actors` |
-//! | liveness | `liveness`, on `components` and `graph` |
+//! | liveness | `liveness`, which uses `components` and `graph` |
 //! | fair cycles after stabilisation, also for `System` | `synchronous` |
 //! | reductions | `quotient`, `subsumption` |
 //! | random walks | `simulate`, `together` |
-//! | Stateright's searches | `stateright_engine`, on `as_stateright` and `erased` |
+//! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |
 
 pub(crate) mod actors;
 pub(crate) mod as_stateright;

@@ -40,7 +40,7 @@ impl<'a> Monitor<'a> {
         }
     }
 
-    /// Records the counts and the current phase. The name of the first phase is empty.
+    /// Records `progress` and the name of the current search phase (empty for the first phase).
     pub(crate) fn enter(&self, progress: Progress, phase: String) {
         let mut status = lock(&self.status);
         (status.progress, status.phase) = (progress, phase);

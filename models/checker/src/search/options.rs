@@ -20,11 +20,11 @@ pub struct Options<'a> {
     pub interrupt: Option<&'a AtomicBool>,
     /// The width of a state's fingerprint.
     pub fingerprint_bits: FingerprintBits,
-    /// The name of a property. The search stops at the end of the level on which it finds a witness
-    /// for that property. A liveness property is decided only after the whole search.
+    /// Stops the search after the first breadth-first level with an example or a counterexample of
+    /// the named property. A liveness property is decided only after the whole search.
     pub stop_at: Option<&'a str>,
-    /// Replaces the search by random walks, for a model that is too large. The functions of
-    /// [`check`](crate::check) use this option, but [`explore`](crate::explore()) ignores it.
+    /// Replaces the search by random walks, for a model that is too large. The
+    /// [`check`](crate::check) module uses this option; [`explore`](crate::explore()) ignores it.
     pub walks: Option<Walks>,
     /// Called periodically, on any thread.
     pub progress: Option<&'a (dyn Fn(&Progress) + Sync)>,

@@ -189,8 +189,8 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Tests that the members of an equivalence class behave alike. `other` derives a second member
-    /// from the canonical form. Both must agree on the state properties in `claims`.
+    /// Tests that equivalent states behave alike. `other` derives a second member of `class` from
+    /// the canonical form. These two states must agree on the state properties in `claims`.
     ///
     /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
     /// for the second member and for the representative that the search expands.
@@ -212,7 +212,7 @@ impl<M: Comparable> Quotient<M> {
             && (!is_asked || commutes(&other) && commutes(&class.state))
     }
 
-    /// Whether two states are witnesses of the same properties.
+    /// Whether two states agree on each state property in `claims`.
     #[doc(hidden)]
     pub fn agree(&self, [one, other]: [&M::State; 2], claims: &[Property<Self>]) -> bool {
         self.shown_by(one, claims) == self.shown_by(other, claims)

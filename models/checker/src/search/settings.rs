@@ -51,8 +51,8 @@ pub struct Settings<'a> {
     /// The names of the properties to check, or `None` (the default) for all. The soundness checks
     /// of state-space reductions always run, because every verdict depends on them.
     pub properties: Option<&'a [&'static str]>,
-    /// If true, Quorate's search stops at the end of the first level on which a safety property is
-    /// violated unexpectedly. The default is false.
+    /// If true, an unexpected safety violation stops Quorate's search at the end of the current
+    /// breadth-first level. The default is false.
     pub fails_fast: bool,
     /// The seed of the first random walk. Each further walk takes the next number. The default
     /// is 0.
@@ -60,14 +60,14 @@ pub struct Settings<'a> {
     /// Receives the number of random walks that were taken. If a walk ends the simulation by
     /// finding a violation, that walk is the last to be counted.
     pub walks_taken: Option<&'a AtomicU64>,
-    /// Receives the number of distinct states that the search for a mutant visited.
+    /// Receives the number of distinct states visited while checking a mutant.
     pub mutant_states: Option<&'a AtomicUsize>,
     /// If true, properties are decided on the states within the model's boundary, as in Stateright.
     /// A liveness property still stays undecided if a run can leave the boundary before it reaches
     /// the goal.
     ///
-    /// If false (the default) and the boundary excludes any state, every property without a witness
-    /// is undecided.
+    /// If false (the default) and the boundary excludes any state, every property without an
+    /// example or a counterexample is undecided.
     pub decides_within_boundary: bool,
     /// The kind of search.
     pub search: Search,
@@ -75,13 +75,13 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// The state limit. A search that exceeds it stops with `End::Memory`.
     pub(crate) states_max: usize,
-    /// The search sets this flag when it exceeds `states_max`. The report's state count may still
-    /// be below the limit, because it omits the states explored after the network stabilises.
+    /// The search sets this flag when it exceeds `states_max`. The reported state count cannot
+    /// replace the flag, because that count omits the states explored after the network stabilises.
     pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
     /// The depth limit. States this many steps from an initial state are not expanded, and the
     /// search ends with `End::Boundary`.
     pub(crate) depth_max: usize,
-    /// Whether the search stops once every property has a witness.
+    /// Whether the search stops once every property has an example or a counterexample.
     pub(crate) stops_when_decided: bool,
     /// Whether the search stops when the state space looks infinite. See `Growth`.
     pub(crate) stops_at_growth: bool,
@@ -96,7 +96,7 @@ pub struct Settings<'a> {
     /// Receives the name of a violated safety property, and whether the property was expected to
     /// hold. One check may report a property several times.
     pub(crate) violations: Option<Listener<Violations<'a>>>,
-    /// Receives the phase of the search before each report of progress.
+    /// Receives the name of the current search phase before each progress report.
     pub(crate) phases: Option<Listener<Phases<'a>>>,
 }
 
@@ -119,8 +119,7 @@ impl<'a> Settings<'a> {
         self.phases = Some(Listener(to));
     }
 
-    /// Scales `limit` by the ratio of the memory limit to its default of 8 GiB. The result is never
-    /// lower than `limit`.
+    /// Scales `limit` up in proportion to `memory_max`, if that exceeds its default of 8 GiB.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8

@@ -115,8 +115,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Calls `work(true)` on the current thread and `work(false)` on the other threads. Returns any
-/// limit that stopped a thread.
+/// Calls `work(true)` on the current thread and `work(false)` on the other threads. If a thread
+/// hits a resource limit, returns that limit.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),
@@ -182,7 +182,6 @@ fn fingerprint(state: &impl Hash) -> u64 {
     FixedState::default().hash_one(state)
 }
 
-/// The first walk that is a witness of a property.
 type Shown<M> = Mutex<Option<Walk<M>>>;
 
 /// A walk that ended with a panic, and the panic message.
@@ -271,7 +270,7 @@ where
         }
     }
 
-    /// Takes the walk with this seed, and records it in `walk`. Returns any limit that stopped it.
+    /// Takes one random walk, and records it in `walk`. Returns the resource limit it hit, if any.
     fn walk(&self, seed: u64, walk: &mut Option<Walk<M>>) -> Option<End> {
         let absolute_seed = self.first_seed.wrapping_add(seed);
         let mut random = Rng::with_seed(absolute_seed);
@@ -582,7 +581,7 @@ pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
 struct Sketch(Vec<AtomicU8>);
 
 impl Sketch {
-    /// Bits of a hash that choose the register.
+    /// The number of hash bits that select a `HyperLogLog` register.
     const BITS: u32 = 14;
 
     fn new() -> Self {

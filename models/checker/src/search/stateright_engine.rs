@@ -30,9 +30,10 @@ pub enum StaterightSearch {
     DepthFirst,
 }
 
-/// Visits every reachable state within the boundary, with one of Stateright's checkers. Only state
-/// properties get a verdict, and a witness need not be a shortest one. If the boundary excludes a
-/// state, the search ends with [`End::Boundary`], and a property without a witness is undecided.
+/// Visits every reachable state within the model's boundary, with one of Stateright's checkers.
+/// Only `Always` and `Sometimes` properties get a verdict. A witness (example or counterexample)
+/// need not be a shortest one. If the boundary excludes a state, the search ends with
+/// [`End::Boundary`], and a property without a witness is undecided.
 ///
 /// A search that is interrupted or reaches a limit is not exhaustive. If the model panics, no
 /// property is decided. Only the panic message is reported, because Stateright does not record the
@@ -123,8 +124,8 @@ where
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),
     };
-    // Stop the workers only after `discoveries()`. The flag disables all actions, and Stateright
-    // needs the actions to rebuild the paths.
+    // Set `is_stopped` only after `discoveries()`. It stops the workers by disabling all actions,
+    // but Stateright needs the actions to rebuild the paths.
     (checker.model().is_stopped).store(true, Ordering::Relaxed);
     let over_states = properties.iter().filter(|property| {
         matches!(

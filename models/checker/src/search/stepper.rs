@@ -46,8 +46,8 @@ pub trait Stepper<M: Model>: Send {
     /// The length of the `Word` slice that stores one state.
     fn width(&self) -> usize;
 
-    /// Tells the stepper which properties, by index, still need a witness. The search calls this at
-    /// the start of each breadth-first level, and the set only ever shrinks.
+    /// Tells the stepper which properties, by index, still lack an example or a counterexample. The
+    /// search calls this at the start of each breadth-first level. The set only ever shrinks.
     fn look_for(&mut self, properties: &[usize]);
 
     /// Stores `state` temporarily as a candidate, and returns an index to pass to `keep`.
@@ -57,8 +57,8 @@ pub trait Stepper<M: Model>: Send {
     /// matching sets to `containing`. `planes` is the same in every call.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
-    /// Whether the liveness check needs the steps from a state. If this returns `false`, every
-    /// trigger must be false in that state and in all states that lead to it.
+    /// Whether the liveness check needs the steps from a state. This may return `false` only if no
+    /// liveness property is triggered in that state or in any state that leads to it.
     fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
         true
     }
@@ -66,8 +66,8 @@ pub trait Stepper<M: Model>: Send {
     /// Reports the steps from a state, in the order of the model's actions.
     fn expand(&mut self, state: &[Self::Word], successors: &mut Successors<'_>);
 
-    /// Appends the state with index `candidate` to `frontier`. If that state is a witness of any
-    /// properties, their indexes are appended to `witnessed`.
+    /// Appends the state with index `candidate` to `frontier`. Appends to `witnessed` the index of
+    /// each property for which that state is an example or a counterexample.
     fn keep(
         &mut self,
         candidate: usize,
@@ -81,12 +81,12 @@ pub trait Stepper<M: Model>: Send {
 }
 
 /// Identifies a set of states that the liveness check needs. The first field is the property's
-/// index. The second is the case of a *leads to*, such as a process index.
+/// index. The second selects a trigger/goal pair, because a leads-to property can have several.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Plane {
     /// The states that meet the goal.
     Goal(usize, usize),
-    /// The states that meet the trigger of a *leads to*.
+    /// The states that satisfy the trigger of a leads-to property.
     Trigger(usize, usize),
     /// The states in which a bound of the model disables a step.
     Bound(usize),
@@ -155,9 +155,9 @@ pub struct Successors<'a> {
     classes: Option<&'a Classes>,
     known_classes: KnownClasses,
     pub(crate) list: Vec<Successor>,
-    /// The witnesses among the current state's steps, as `(property index, next state)`.
+    /// `(property index, next state)` for each outgoing step that is an example or counterexample.
     pub(crate) witnessed: Vec<(usize, Fingerprint)>,
-    /// How many of the current state's actions have been started. This locates a panic.
+    /// How many of the current state's actions have begun. Identifies the action that panicked.
     pub(crate) begun: u32,
     pub(crate) generated: usize,
 }
@@ -187,7 +187,7 @@ impl<'a> Successors<'a> {
         self.begun += 1;
     }
 
-    /// Notes that the step to `target` is a witness of a property.
+    /// Notes that the step to `target` is an example or a counterexample for `property`.
     pub fn witness(&mut self, property: usize, target: Fingerprint) {
         self.witnessed.push((property, target));
     }

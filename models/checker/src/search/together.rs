@@ -23,7 +23,7 @@ use super::fingerprint::fingerprint;
 pub enum Sign {
     /// The description of the step contains this text.
     Text(&'static str),
-    /// The model recognises the feature or fault with this name.
+    /// The model's own detector for this feature or fault accepts the step.
     Named(&'static str),
     /// The predicate with this name accepts the step's action and events.
     Predicate(&'static str),
@@ -40,9 +40,8 @@ impl Sign {
 /// Maps a step to a bit mask of the `Sign`s that it matches, or to `None` to skip the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
-/// Whether a single run matches all of `count` feature tests (`Sign`s). `shown` returns a bit mask
-/// of the tests that a step matches. The result is `None` if the search is still undecided after
-/// `states_max` states.
+/// Whether some run matches all `count` signs, or `None` if still undecided after `states_max`
+/// states. `shown` returns a bit mask of the `Sign`s that one step matches.
 pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     model: &M,
     count: usize,

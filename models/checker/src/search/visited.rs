@@ -1,7 +1,7 @@
-//! The visited table, which maps each state's fingerprint to a sequential id (its `Number`).
+//! The visited table, which maps each state's fingerprint to a sequential number.
 //!
-//! States are numbered level by level, and by fingerprint within a level, so that numbers do not
-//! depend on threads. While a level is being generated, its new states have provisional numbers.
+//! States are numbered by breadth-first level, and then by fingerprint, so thread scheduling has no
+//! effect. New states have provisional numbers until their level is complete.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, AtomicU64, AtomicUsize, Ordering};
@@ -14,10 +14,9 @@ use super::fingerprint::Fingerprint;
 
 /// A fingerprint truncated to the width that a table stores.
 trait Stored: Copy + Eq + Ord + Send + Sync {
-    /// The representation in a table entry.
+    /// The atomic integers that hold the fingerprint in an `Entry`.
     type Words: Default + Send + Sync;
 
-    /// The part of a fingerprint that a table stores.
     fn of(fingerprint: Fingerprint) -> Self;
     /// The upper 64 bits of the fingerprint.
     fn upper(self) -> u64;
@@ -60,7 +59,7 @@ impl Stored for u128 {
     }
 }
 
-/// The id of a state. A new state has a provisional id until its breadth-first level is complete.
+/// The sequential number of a state. It is provisional until its breadth-first level is complete.
 pub type Number = u32;
 
 /// The maximum number of states in a search.
@@ -84,7 +83,7 @@ const CAPACITY_MIN: usize = 8;
 struct Entry<F: Stored> {
     fingerprint: F::Words,
     number: AtomicU32,
-    /// The lowest id among the state's parents. It is used only on the level that finds the state.
+    /// The state's lowest-numbered parent. Used only while the state's level is being generated.
     parent: AtomicU32,
 }
 
@@ -213,9 +212,8 @@ impl<F: Stored> Shard<F> {
         vacant.resize_with(new, Entry::vacant);
         let entries = std::mem::replace(&mut self.entries, vacant);
         self.room = (new as f64 * LOAD_MAX) as usize;
-        // The old entries are almost sorted by home slot, so consecutive entries often probe the
-        // same slots. `run` is the latest range of slots known to be occupied, and probing skips
-        // it.
+        // The old entries are almost sorted by home slot, so consecutive insertions often probe the
+        // same slots. Probing therefore skips `run`, a range of slots known to be occupied.
         let mut run = 0..0;
         for entry in entries {
             if entry.number.load(Ordering::Relaxed) == VACANT {
@@ -240,8 +238,8 @@ impl<F: Stored> Shard<F> {
         ((new - old) * bytes, old * bytes)
     }
 
-    /// Assigns final ids to this level's new states, in fingerprint order and starting at `first`.
-    /// Returns two lists: the ids in insertion order, and the states' parents in id order.
+    /// Numbers this level's new states in fingerprint order, starting at `first`. Returns the final
+    /// numbers in insertion order, and the states' parents in fingerprint order.
     fn settle(&self, first: usize) -> (Vec<Number>, Vec<Number>) {
         let fresh = std::mem::take(&mut self.filling().fresh);
         let mut order: Vec<(F, u32)> = fresh.into_iter().zip(0..).collect();
@@ -289,13 +287,13 @@ impl<F: Stored> Shard<F> {
 /// The result of a visit.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
-    /// The state's id, which is provisional if the state is new on the current level.
+    /// The state's number, which is provisional if the state is new on the current level.
     pub number: Number,
     /// Whether the state was never visited before.
     pub is_new: bool,
 }
 
-/// The final ids of the states that one breadth-first level has found.
+/// The final numbers of the new states on one breadth-first level.
 pub struct Level {
     numbers: Vec<Vec<Number>>,
     /// The parent of each new state, ordered by state number.
@@ -365,17 +363,17 @@ impl Visited {
         })
     }
 
-    /// Returns the id of a visited state. `settle` must have been called for the state's level.
+    /// Returns the number of a visited state. `settle` must have been called for the state's level.
     pub fn number(&self, fingerprint: Fingerprint) -> Option<Number> {
         of_either!(&self.0, stored: fingerprint, |table| table.number(stored))
     }
 
-    /// Frees the vacant slots after the last visit. Returns the bytes still allocated.
+    /// Frees the vacant slots. Call it after the last `visit`. Returns the bytes still allocated.
     pub fn pack(&self) -> usize {
         of_either!(&self.0, |table| table.pack())
     }
 
-    /// Ends a breadth-first level, and gives its new states their final ids, starting at `first`.
+    /// Ends a breadth-first level, and gives its new states final numbers, starting at `first`.
     pub fn settle(&self, first: usize, threads: usize) -> Level {
         of_either!(&self.0, |table| table.settle(first, threads))
     }
@@ -458,7 +456,7 @@ impl<F: Stored> Table<F> {
             let settled = indices.map(|index| shards[index].settle(firsts[index]));
             settled.collect()
         };
-        // Add one thread per 4,096 new states, because less work does not repay starting a thread.
+        // Add one thread per 4,096 new states. Fewer states are not worth a thread's start-up cost.
         let threads = threads.clamp(1, 1 + (next - first) / 4096).min(SHARDS);
         let part = SHARDS.div_ceil(threads);
         let part = &|thread: usize| thread * part..SHARDS.min((thread + 1) * part);
@@ -509,8 +507,7 @@ impl<F: Stored> TableVisitor<'_, F> {
         if let Some(shards) = &self.shards {
             let shard = &shards[shard_of(fingerprint)];
             let place = shard.place(fingerprint);
-            // Prefetch three cache lines, because the high load factor often makes probes that
-            // long.
+            // At this load factor, a probe sequence often spans three cache lines.
             for line in 0..3 {
                 prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
             }

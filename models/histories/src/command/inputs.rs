@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use crate::files::Parser;
 
-/// The extensions of the files that are read in a directory, each optionally followed by `.gz`.
+/// The file extensions that a directory scan accepts. Each may be followed by `.gz`.
 const EXTENSIONS: [&str; 6] = ["edn", "json", "jsonl", "log", "ndjson", "txt"];
 
 /// The files in which a Jepsen run stores its history, in order of preference.
@@ -101,7 +101,7 @@ impl Inputs {
                 _ if name == RESULTS || !path.is_file() => return,
                 Some(extension) if !EXTENSIONS.contains(&extension) => return,
                 Some(_) if may_be_history(path) => return self.add(path),
-                // Skip node logs and checker reports without a message.
+                // Silently skip node logs and checker reports.
                 Some("log" | "txt") | None => return,
                 Some(_) => "it does not begin with a valid event",
             }

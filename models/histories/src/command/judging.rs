@@ -1,4 +1,4 @@
-//! Reads each file, and answers the user's question about it.
+//! Reads each history file, and runs the requested check on it.
 
 use std::fs::{self, File};
 use std::io::{BufReader, stdin};
@@ -27,7 +27,7 @@ pub(super) struct Judging {
     pub svg: Option<PathBuf>,
 }
 
-/// Violations, each with its title.
+/// The title and the operations of each violation to draw.
 type Pictures = Vec<(String, Vec<ToldOperation>)>;
 
 impl Judging {
@@ -174,7 +174,7 @@ impl Judging {
         Ok(history.has_results())
     }
 
-    /// Checks every model that applies, and reports each verdict as soon as it is known.
+    /// Checks every applicable consistency model, and reports each verdict as soon as it is known.
     fn all_models(&self, history: &dyn Checked, report: &Report<'_>) -> Models {
         let mut models = Models::default();
         for model in Consistency::ALL {

@@ -32,7 +32,7 @@ use crate::workloads::Workload;
 #[derive(Clone, Copy, Debug)]
 pub struct HistoryCommand;
 
-/// The values of `--consistency` that are not a single model.
+/// The values of `--consistency` that select a family of consistency models.
 const DELTA_ATOMIC: &str = "delta-atomic";
 const K_ATOMIC: &str = "k-atomic";
 const ALL: &str = "all";

@@ -62,7 +62,7 @@ impl Models {
 struct JsonLine<'a> {
     file: &'a str,
     kind: &'static str,
-    /// Missing if the line is about all objects.
+    /// `None` if the verdict covers all objects in the history.
     #[serde(skip_serializing_if = "Option::is_none")]
     object: Option<&'a str>,
     operations: usize,
@@ -224,8 +224,8 @@ impl<'a> Report<'a> {
         });
     }
 
-    /// Finishes reporting one verdict. JSON output gets the whole `answer` here, and text output
-    /// gets only the notes from `hints`. `part` is the object's name and its operation count.
+    /// Finishes reporting a verdict: prints `hints` as notes, or in JSON format prints one line
+    /// with `answer` and `hints`. `part` is the object's name and its operation count.
     fn end(&self, part: (Option<&str>, usize), answer: Answer<'_>, hints: &Hints) {
         let initial = (hints.initial.as_ref()).map(|initial| AsEdn(initial).to_string());
         let (effect, violation) = match answer {
@@ -281,7 +281,7 @@ impl<'a> Report<'a> {
         }
     }
 
-    /// Reports `judgement`, and returns a title for its picture.
+    /// Prints the verdict in `judgement`, and returns a title for a diagram of the history.
     pub fn judgement(
         &self,
         consistency: Consistency,
@@ -373,7 +373,7 @@ impl<'a> Report<'a> {
         self.end((None, self.history.operations()), answer, hints);
     }
 
-    /// Reports the smallest parameter, such as Δ or k, for which a model holds.
+    /// Reports the smallest Δ, k or similar bound for which the consistency model `family` holds.
     pub fn least(&self, family: &'static str, parameter: &str, least: Least<u64>, hints: &Hints) {
         let (holds, least, text) = match least {
             Least::Is(least) => {

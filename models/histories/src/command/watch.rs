@@ -15,8 +15,7 @@ use crate::text::{counted, escaped, escaped_json};
 /// The interval at which the limits are checked.
 const POLL: Duration = Duration::from_millis(20);
 
-/// A progress line is printed after this long without output. The interval grows to a quarter of
-/// the elapsed time once that is longer.
+/// A progress line is printed after `max(SILENCE, elapsed / 4)` without output.
 const SILENCE: Duration = Duration::from_secs(3);
 
 /// The worker's stack is as large as a typical main thread's, because some searches are recursive.
@@ -38,7 +37,7 @@ pub(super) enum Message {
     Aside(String),
     /// The number of files to check.
     Files(usize),
-    /// The work on the next file begins.
+    /// The worker starts checking this file.
     File(String),
     /// The current activity, such as "reading".
     Stage(String),

@@ -14,7 +14,7 @@ const LEVELS: [&str; 5] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR"];
 const PREAMBLE_MAX: u32 = 1000;
 
 pub(super) enum Columns {
-    /// `history.txt`.
+    /// The format of Jepsen's `history.txt`.
     Table {
         /// Whether the previous event's text may continue on the next line. Error messages and
         /// nemesis events can span several lines.
@@ -22,7 +22,7 @@ pub(super) enum Columns {
     },
     /// The text before the first log entry.
     Preamble { first_line: u64, lines: u32 },
-    /// `jepsen.log`.
+    /// The format of `jepsen.log`.
     Log,
 }
 

@@ -14,7 +14,7 @@ use crate::datum::{Datum, Quota};
 /// The limit on nested collections and tags, which bounds the parser's recursion.
 const NESTING_MAX: usize = 128;
 
-/// Parses the event at the start of `text`: a map, a record, or a form that `#_` discards.
+/// Parses the map or Clojure record at the start of `text`. Skips a form that begins with `#_`.
 pub(super) fn event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Parsed {
     let mut reader = Reader::new(text, 0);
     if text.starts_with("#_") {
@@ -53,7 +53,7 @@ pub(crate) fn value(text: &str) -> Option<Datum> {
     text[end..].trim().is_empty().then_some(value)
 }
 
-/// The entries of a value that is a map.
+/// The key-value pairs of `datum`, or `None` if it is not a map.
 pub(crate) fn entries(datum: &Datum) -> Option<Vec<(Datum, Datum)>> {
     let Datum::Other(text) = datum else {
         return None;
@@ -74,7 +74,6 @@ impl<'a> Reader<'a> {
         Self { text, at, quota }
     }
 
-    /// Parses a nested value, and counts it against `quota`.
     fn element(&mut self, depth: usize) -> Result<Datum, Problem> {
         let element = self.value(depth)?;
         let element = self.quota.count(element);
@@ -114,7 +113,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Consumes the bracket if it comes next.
     fn closes(&mut self, bracket: u8, depth: usize) -> Result<bool, Problem> {
         let is_next = self.start(depth)? == bracket;
         self.at += usize::from(is_next);

@@ -32,7 +32,7 @@ use self::window::Window;
 use crate::event::Event;
 use crate::text::abridged;
 
-/// An event, and the number of the line on which it begins, from 1.
+/// An event with the 1-based number of its first line.
 pub type Numbered = (u64, Event);
 
 /// The events of a file. The first error ends the iteration.
@@ -41,13 +41,13 @@ pub type Events<'a> = Box<dyn Iterator<Item = Result<Numbered, FileError>> + 'a>
 /// The reason why a file is not a valid history.
 #[derive(Clone, Debug, Eq, Error, PartialEq)]
 pub struct FileError {
-    /// The line, from 1. `None` if the error concerns the whole file.
+    /// The 1-based line number. `None` if the error concerns the whole file.
     pub line: Option<u64>,
-    /// The error's text, without the line.
+    /// The error's text, without the line number.
     pub message: String,
 }
 
-/// A message with more characters than this has its middle omitted.
+/// The maximum length of an error message, in characters. A longer one is elided in the middle.
 const MESSAGE_MAX: usize = 400;
 
 impl FileError {
@@ -75,8 +75,8 @@ impl fmt::Display for FileError {
     }
 }
 
-/// The events of a file. A `broadcast` is returned as an `add`. A `drain` is an error, because
-/// [`Event`] cannot represent it, but [`read`](crate::read) accepts it.
+/// Parses the events of a file. A `broadcast` operation becomes an `add`. A `drain` operation is an
+/// error, because [`Event`] cannot represent it. Use [`read`](crate::read) for such files.
 ///
 /// # Errors
 ///
@@ -106,10 +106,10 @@ pub(crate) struct Parser<'a> {
 pub(crate) struct Description {
     /// The format's name, such as "EDN (gzip)".
     pub format: String,
-    /// Whether the parser has seen any event. Events of the nemesis count.
+    /// Whether the parser has seen any event, even one from Jepsen's nemesis (fault injector).
     pub has_events: bool,
-    /// The line of the last event, if that event may be truncated. This is set when a table or a
-    /// log ends without a newline.
+    /// The line number of the last event, if a Jepsen `history.txt` or log ends without a newline.
+    /// That event may be truncated.
     pub unterminated_line: Option<u32>,
 }
 

@@ -9,7 +9,7 @@ pub(crate) enum Problem {
     Incomplete,
     /// The text is invalid at this offset.
     Invalid(usize, String),
-    /// The file is invalid at an earlier line.
+    /// An earlier line turned out to be invalid. The error already has its position.
     File(FileError),
 }
 

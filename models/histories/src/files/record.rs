@@ -8,8 +8,7 @@ use super::FileError;
 use crate::datum::Datum;
 use crate::event::{Event, Function, Process};
 
-/// The maximum time of an event, in nanoseconds. It leaves room to shift times later without
-/// overflowing 64 bits.
+/// The maximum time of an event, in nanoseconds. It leaves room in a `u64` to add an offset.
 const TIME_MAX: u64 = 1 << 62;
 
 /// The position of an event in its file.
@@ -17,7 +16,7 @@ const TIME_MAX: u64 = 1 << 62;
 pub(crate) struct Place {
     /// The line number, from 1, saturating at `u32::MAX`. A `u32` keeps records cheap to move.
     pub line: u32,
-    /// The byte column, from 1. Present only if the line has an earlier event.
+    /// The byte column, from 1. `None` for the first event on a line.
     pub column: Option<NonZeroU32>,
 }
 
@@ -47,12 +46,12 @@ pub(crate) struct Record {
     pub lacks_key: bool,
 }
 
-/// A function name in a file that has no [`Function`] variant, and is parsed as a similar one.
+/// An operation name that has no [`Function`] variant of its own, and is mapped to a similar one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Synonym {
-    /// An `add` to a set.
+    /// `broadcast` is treated as an `add` to a set.
     Broadcast,
-    /// A `dequeue` that is repeated until the queue is empty.
+    /// `drain` is treated as a `dequeue` that is repeated until the queue is empty.
     Drain,
 }
 
@@ -155,7 +154,7 @@ fn word<'a>(field: &'a Option<Cow<'_, str>>, name: &str) -> Result<&'a str, Stri
     }
 }
 
-/// The whole part of a time, and its fraction in billionths.
+/// Parses a timestamp into its integer part and its fractional part, in billionths.
 fn time(datum: &Datum) -> Result<Option<(u64, u32)>, String> {
     let time = match datum {
         // Jepsen writes -1 for a missing time.
@@ -212,7 +211,7 @@ fn transactional(function: &str, value: &Datum) -> Option<&'static str> {
     })
 }
 
-/// The message that refuses a transactional workload.
+/// The error message for a transactional workload.
 pub(crate) fn refusal(workload: &str) -> String {
     format!(
         "this is a {workload} history, and transactional workloads are not supported; check it \

@@ -1,4 +1,4 @@
-//! Detects a file's format, and parses what lies between its events.
+//! Detects a file's format, and parses the brackets, commas and comments around its events.
 
 use super::columns::Columns;
 use super::parsed::{Parsed, Problem, Step, line_end};
@@ -73,7 +73,7 @@ impl Syntax {
         Ok(Step::Skip(1))
     }
 
-    /// Checks that the file may end on this line.
+    /// Checks that the input is complete at the end of the file. `line` is used in the error.
     pub fn finish(&self, line: u64) -> Result<(), FileError> {
         match self {
             Self::Maps { closing: None, .. } => Ok(()),

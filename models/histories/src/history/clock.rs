@@ -26,7 +26,6 @@ impl Stamp {
 #[derive(Default)]
 pub(super) struct Clock {
     events: u64,
-    /// One stamp for each event that has a time.
     stamps: Vec<Stamp>,
     latest_of_session: Vec<Time>,
     first_untimed: Option<Place>,
@@ -35,17 +34,16 @@ pub(super) struct Clock {
 
 /// The result of ordering the events.
 pub(super) struct Order {
-    /// Each event's position in real time, indexed in file order. `None` means that the index
-    /// itself is the position.
+    /// Maps an event's index in the file to its position in real time. `None` is the identity map.
     pub moments: Option<Vec<Moment>>,
     /// Whether `moments` holds times in nanoseconds, rather than ranks.
     pub has_times: bool,
     pub is_reordered: bool,
-    /// Whether the events were sorted by time instead of kept in file order. Sorting makes
-    /// operations overlap where possible if their events have equal times.
+    /// True if the events were sorted by time instead of kept in file order. The sort breaks ties
+    /// so that operations overlap where possible.
     pub is_sorted: bool,
-    /// The first and last moment of each tie. A tie is a group of events from several sessions that
-    /// have the same timestamp, but had to be put in some order.
+    /// The first and last position of each tie: a group of events from several sessions that share
+    /// a timestamp and were ordered arbitrarily.
     pub ties: Vec<(Moment, Moment)>,
 }
 
@@ -81,8 +79,8 @@ impl Clock {
 
     /// Orders the events totally, by giving each a distinct `Moment`.
     ///
-    /// If `uses_times` is set and all events have integer times, the moment is the event's time,
-    /// raised if necessary to 1 ns after the previous moment. Otherwise it is the event's rank.
+    /// If `uses_times` is set and all timestamps are present and integral, a `Moment` is the
+    /// timestamp, raised if necessary to 1 ns after its predecessor. Otherwise it is an ordinal.
     pub fn finish(
         self,
         uses_times: bool,

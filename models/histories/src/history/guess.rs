@@ -94,7 +94,7 @@ fn as_pair(value: &Datum) -> Option<(&Datum, &Datum)> {
     }
 }
 
-/// Whether the event's function takes no argument and its value is `[key nil]`.
+/// True if the operation takes no argument but has the value `[key nil]`, as a keyed read does.
 fn has_only_a_key(event: &Event) -> bool {
     let has_argument = event.function.repeats_argument() || event.function == Function::Txn;
     !has_argument && matches!(as_pair(&event.value), Some((_, Datum::Nil)))
@@ -236,14 +236,14 @@ impl Keys {
     }
 }
 
-/// Infers the object type from the first function that only one type supports. Both sets and
+/// Infers the object type from the first operation that only one type supports. Both sets and
 /// counters support `add`, so the result of a read decides between them.
 pub(super) fn object(
     records: &mut Records<'_>,
     reading: &Reading,
 ) -> Result<ObjectKind, FileError> {
     let (mut has_adds, mut has_swaps) = (false, false);
-    // The position of the first read that returned a number, a map, an empty list or another list.
+    // For each type of result, the file position of the first read that returned it.
     let (mut number, mut map, mut empty_list, mut list) = (None, None, None, None);
     let mut cursor = 0;
     while let Some(record) = records.peek(&mut cursor)? {

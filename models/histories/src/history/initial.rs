@@ -56,7 +56,7 @@ impl<S> Alternative<S> {
 
 /// Handles an object type's initial value. The default methods suit objects that start empty.
 pub(super) trait Initial: Notation + NilReads {
-    /// Whether [`exchange`](Self::exchange) is implemented.
+    /// Whether the object consists of registers, each of which can have its own initial value.
     const HAS_REGISTERS: bool = false;
 
     /// Whether each operation names the registers that it accesses, as a transaction does. The
@@ -67,8 +67,8 @@ pub(super) trait Initial: Notation + NilReads {
         None
     }
 
-    /// Swaps two values throughout an operation: the register's own initial value and the
-    /// specification's shared one. `key` is the object's key.
+    /// Swaps a register's initial value (from `OwnValues`) with the specification's default initial
+    /// value, wherever they occur in the operation. `key` is the object's key.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
     /// The keys of the registers that an operation uses. `key` is the object's key.
@@ -189,8 +189,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Guesses an initial value for each register. The guess is the first value that was read
-    /// without a matching write. If all of a register's reads have one, it is the first value read.
+    /// Guesses each register's initial value: the first value read that no write explains. If
+    /// writes explain all reads of a register, the guess is the first value read from it.
     fn alternatives(
         &self,
         operations: &[Call<Self>],

@@ -1,4 +1,4 @@
-//! A history that was read from a file, with its type of object erased.
+//! A type-erased history that was read from a file.
 
 mod clock;
 mod guess;
@@ -39,7 +39,7 @@ pub struct Reading {
     pub initial: Option<Datum>,
     /// The meaning of a compare-and-swap that failed.
     pub failed_cas: FailedCas,
-    /// Whether values are `[key value]` pairs. If `false`, this is inferred from the operations.
+    /// Forces values to be read as `[key value]` pairs. If `false`, pairs are auto-detected.
     pub is_keyed: bool,
 }
 
@@ -80,14 +80,15 @@ pub trait FileHistory {
     /// Whether every event has a time in whole nanoseconds, which Δ-atomicity requires.
     fn has_times(&self) -> bool;
 
-    /// How stale reads are, in nanoseconds: [`quorate::consistency::least_delta`].
+    /// The smallest Δ, in nanoseconds, for which the history is Δ-atomic:
+    /// [`quorate::consistency::least_delta`].
     ///
     /// # Errors
     ///
     /// If the model does not apply to these operations.
     fn least_delta(&self, budget: Budget) -> Result<Least<u64>, Inapplicable>;
 
-    /// How stale reads are, in writes: [`quorate::consistency::least_k`].
+    /// The smallest k for which the history is k-atomic: [`quorate::consistency::least_k`].
     ///
     /// # Errors
     ///
@@ -118,11 +119,11 @@ pub enum Finding {
     Undecided,
 }
 
-/// Why a history satisfies a model: a [`quorate::consistency::Explanation`] that identifies each
-/// operation by the line of its invocation.
+/// Evidence that a history satisfies a model. It is a [`quorate::consistency::Explanation`] that
+/// identifies each operation by the line number of its invocation.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reason {
-    /// The orders of operations that explain the history.
+    /// The witness orderings: one for the whole history or one per session, depending on the model.
     pub orders: Vec<Vec<u64>>,
     /// Each read, with the write that it observed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -134,9 +135,9 @@ pub struct Reason {
 pub struct ToldOperation {
     /// The process.
     pub process: String,
-    /// The rank of the operation's invocation among the reported events, from 1.
+    /// The invocation's position in the order of the reported events, counted from 1.
     pub invoked: u64,
-    /// The rank of the operation's response, or `None` if the outcome is unknown.
+    /// The response's position in the order of events, or `None` if the outcome is unknown.
     pub returned: Option<u64>,
     /// The request, and what is known of the response.
     #[serde(rename = "operation")]
@@ -165,7 +166,7 @@ pub(crate) trait Checked: FileHistory {
     /// Whether any operation is known to have taken effect.
     fn has_results(&self) -> bool;
 
-    /// The workload's verdict on each key.
+    /// Runs the Jepsen-style checker for `workload` on each key.
     fn check_workload(&self, workload: Workload) -> Result<Vec<Summary>, String>;
 }
 
@@ -182,7 +183,7 @@ pub(crate) struct Assumptions {
     pub reordered: bool,
     /// Further facts that affect the meaning of the verdict.
     pub notes: Vec<String>,
-    /// Whether the file has any event, including those of the nemesis.
+    /// Whether the file has any event, including faults injected by Jepsen's nemesis.
     #[serde(skip)]
     pub has_events: bool,
     #[serde(skip)]

@@ -25,8 +25,8 @@ pub(super) struct Paired<S: Notation> {
     pub operations: Vec<Call<S>>,
     pub origins: Vec<Origin>,
     pub names: Names,
-    /// The number of processes in the file. `names` may list more, because splitting a queue drain
-    /// into dequeues can create extra sessions.
+    /// The number of sessions (client processes) in the file. `names` may list more, because
+    /// splitting a queue drain into dequeues can add sessions.
     pub sessions: usize,
     pub order: Order,
     /// Whether some queue drain overlaps another event. The order of such a drain's elements is not
@@ -196,7 +196,7 @@ struct Builder<'a, S: Notation> {
     failed_cas: FailedCas,
     sessions: Sessions,
     /// The operations so far. Their `invoked` and `returned` fields hold event indices until
-    /// [`finish`](Self::finish) converts them to real-time order.
+    /// [`finish`](Self::finish) converts them to logical timestamps.
     operations: Vec<Call<S>>,
     failed: Vec<usize>,
     /// For each queue drain, its index in `operations` and one response per drained element. The

@@ -22,7 +22,7 @@ const BLOCKS_MAX: usize = 4;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     pub reading: Reading,
-    /// Whether pairs are always read as ordinary values, never as `[key value]` (`--no-keys`).
+    /// Whether a two-element value is never interpreted as `[key value]` (`--no-keys`).
     pub has_no_keys: bool,
     pub ignores_times: bool,
     pub ignores_nil_reads: bool,

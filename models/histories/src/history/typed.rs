@@ -133,7 +133,6 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
     }))
 }
 
-/// Whether operations pass a check.
 type Check<'a, S> = &'a dyn Fn(&S, &[Call<S>]) -> bool;
 
 /// The operations that are checked together.
@@ -219,8 +218,8 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// Tests whether a violation disappears with another initial value, or when events with equal
-    /// times are concurrent. `holds` reruns the check on each variant of `operations`.
+    /// Tests whether a violation disappears with another initial value, or if events with equal
+    /// timestamps count as concurrent. `holds` reruns the check under each assumption.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),
@@ -286,7 +285,7 @@ impl<S: Initial> Typed<S> {
         is_changed.then_some(operations)
     }
 
-    /// Widens the operations so that all events in a tie (a group with equal times) are concurrent.
+    /// Widens the operations' intervals so that events with equal timestamps are concurrent.
     ///
     /// This is too permissive, because two operations of one session may then overlap. A violation
     /// in the result is therefore real, but a pass is inconclusive.
@@ -331,7 +330,7 @@ fn reason(explanation: Explanation, origins: &[Origin]) -> Reason {
     }
 }
 
-/// Replaces each moment with its rank, from 1.
+/// Renumbers the invocation and return times as 1, 2, 3, …, preserving their order.
 fn ranked(mut operations: Vec<ToldOperation>) -> Vec<ToldOperation> {
     let moments = operations.iter();
     let moments = moments.flat_map(|operation| [Some(operation.invoked), operation.returned]);

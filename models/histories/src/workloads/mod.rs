@@ -49,7 +49,7 @@ impl Workload {
     }
 }
 
-/// A workload's result for one object.
+/// The result of checking one object.
 #[derive(Debug, Default)]
 pub(crate) struct Summary {
     pub object: Option<String>,
@@ -57,9 +57,9 @@ pub(crate) struct Summary {
     /// How many items of each kind were checked, such as `("read", 12)`. The noun is singular.
     pub counts: Vec<(&'static str, usize)>,
     pub anomalies: Vec<Anomaly>,
-    /// The reason why the history is undecided. A violation takes precedence.
+    /// Why the check was inconclusive, if it was. A violation takes precedence.
     pub undecided: Option<&'static str>,
-    /// Whether the workload holds only because there was nothing to check.
+    /// Whether the check passed only because there was nothing to check.
     pub is_vacuous: bool,
     pub has_guessed_final_reads: bool,
     pub hints: Hints,
@@ -99,7 +99,7 @@ impl Summary {
     }
 }
 
-/// The workloads of a type of object.
+/// The Jepsen-style checkers that apply to a type of object.
 pub(crate) trait Workloads: Notation {
     /// Checks the operations of one object, which are in the order of their invocations.
     fn check(

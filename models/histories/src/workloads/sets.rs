@@ -35,8 +35,8 @@ impl Workloads for Set<DatumId> {
         data: &Data,
     ) -> Result<Summary, String> {
         let finals = match workload {
-            // `set-full` reads throughout the test, so its last read may just be stale. Only
-            // explicitly marked reads count as final.
+            // The workload `set-full` reads throughout the test, so its last read may just be
+            // stale. A read counts as final only if the history marks it so.
             Workload::SetFull => marked_reads(operations, origins, &SetRequest::Read),
             _ => final_reads(operations, origins, &SetRequest::Read),
         };

@@ -1,4 +1,4 @@
-//! Step properties of an acceptor's votes, reports and disk writes.
+//! Step properties of an acceptor's votes, `Promise` messages and disk writes.
 
 use quorate::multi_paxos::{Ballot, Durable, Log, Message, MultiPaxos, Slot};
 use quorate::protocol::{DiskState, Effect, Input, Protocol};

@@ -20,8 +20,8 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The end of the run of equal ballots that starts just after the commit index. Returns the commit
-/// index if the log has no later votes.
+/// The highest slot such that all votes from `commit + 1` up to it have the same ballot. Returns
+/// `commit` if the log has no later votes.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();

@@ -9,8 +9,8 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// The leader's knowledge of `server` after `step`: the last slot that the server has stored in
-/// this ballot, and the last read round that it has confirmed.
+/// What `server` has acknowledged to the leader after `step`: the last slot stored in this ballot,
+/// and the last heartbeat round (which confirms reads).
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -109,7 +109,7 @@ pub(super) fn confirms_reads(step: &Step<'_>, servers: u16) -> bool {
         Input::Submit(Request::Read(reads)) => &reads[..],
         _ => &[],
     };
-    // Pair each read with the heartbeat round and the committed slot that it must wait for.
+    // Each read waits for a (heartbeat round, commit index). `fresh` is that pair for a new read.
     let fresh = old.map_or((0, 0), |it| (it.round + 1, before.commit.max(it.recovered)));
     let waiting = pending(old).map(|(ticket, it)| (ticket, (it.round, it.index)));
     let mut all = waiting.chain(submitted.iter().map(|(ticket, ())| (*ticket, fresh)));

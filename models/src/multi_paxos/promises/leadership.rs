@@ -87,7 +87,7 @@ pub(super) fn forces_nothing(step: &Step<'_>) -> bool {
             .any(|it| matches!(it, Effect::Persist(_)))
 }
 
-/// The sender of the received message, if the message is a phase 2 response in the promised ballot.
+/// If `step` receives a phase 2 response for the server's promised ballot, returns its sender.
 pub(super) fn responder(step: &Step<'_>) -> Option<ProcessId> {
     use Message::{Accepted, Missing, Received};
     let (from, message) = current(step)?;

@@ -132,7 +132,7 @@ fn old_log<'a>(step: &Step<'a>) -> &'a Log<u8> {
     }
 }
 
-/// The sender and the received message, if the message has the receiver's promised ballot.
+/// Returns the received message and its sender, if the message is for the promised ballot.
 fn current<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Message<Register>)> {
     (step.received()).filter(|(_, it)| it.ballot() == step.after.promised)
 }
@@ -141,7 +141,6 @@ fn current_from<'a>(step: &Step<'a>, server: ProcessId) -> Option<&'a Message<Re
     current(step).and_then(|(from, message)| (from == server).then_some(message))
 }
 
-/// The outputs for clients, and the announcement of a leader.
 fn responses<'a>(step: &Step<'a>) -> impl Iterator<Item = &'a replicated_log::Output<Register>> {
     step.outputs().filter_map(|output| match output {
         Output::Common(output) => Some(output),
@@ -161,7 +160,7 @@ fn indexed(after: Slot, entries: &Entries<u8>) -> impl Iterator<Item = Vote<'_>>
         .map(|(slot, (ballot, entry))| (slot, ballot, entry))
 }
 
-/// Whether `log` has `entry` in `slot`, or the snapshot covers `slot`.
+/// True if `log` has `entry` in `slot`, or if the snapshot covers `slot`.
 fn has_value(log: &Log<u8>, (slot, _, entry): Vote<'_>) -> bool {
     slot <= log.before() || log.votes().any(|own| (own.0, own.2) == (slot, entry))
 }
@@ -170,14 +169,11 @@ fn has_run(log: &Log<u8>, after: Slot, through: Slot, ballot: Ballot) -> bool {
     (after..through).all(|before| log.ballot(before + 1) == Some(ballot))
 }
 
-/// Whether the last vote in the server's snapshot has the ballot of `span`, and is not beyond the
-/// last slot of `span`.
 fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// The slot after which `span` must be compared with the server's log. If the server's snapshot
-/// matches `span`, the slots in the snapshot are skipped.
+/// Returns the slot after which to compare `span` with the log. A matching snapshot is skipped.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -76,8 +76,8 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
 }
 
 /// Checks that servers use a `Span` (a slot range and its ballot) to avoid sending snapshots. An
-/// acceptor must not send its snapshot if the candidate already has the same votes. If a new leader
-/// has compacted all chosen slots, it must have a span of them to offer its followers.
+/// acceptor must not send its snapshot if the candidate's `held` span matches it. A new leader
+/// whose snapshot covers all chosen slots must have a matching span to offer its followers.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

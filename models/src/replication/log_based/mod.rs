@@ -30,7 +30,7 @@ pub mod entry {
     pub struct LogBased;
 }
 
-/// Log-based registers with replaceable rules.
+/// Log-based registers whose `Rules` a mutant can override.
 pub type Registers = LogBased<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyLogBased = Mutated<Registers>;

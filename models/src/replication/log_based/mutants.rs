@@ -6,7 +6,7 @@ use quorate::replication::log_based::{Rules, Timer};
 use super::Registers;
 use crate::mutant::{self, wrong_rule};
 
-/// A mutant of the registers.
+/// A mutant of the log-based register protocol.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, Registers>;
 /// The bug that a mutant injects.
 pub type Bug = mutant::Bug<&'static dyn Rules, Registers>;

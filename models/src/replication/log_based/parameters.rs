@@ -1,4 +1,4 @@
-//! The parameters of a model of registers on a log, and its named instances.
+//! The parameters and named instances of the model of registers replicated through a Raft log.
 
 use clap::{Args, ValueEnum};
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};

@@ -25,7 +25,7 @@ pub mod entry {
     pub struct OperationBased;
 }
 
-/// Operation-based CRDTs with replaceable rules.
+/// Operation-based CRDTs, whose `Rules` a mutant can override.
 pub type Objects<T> = OperationBased<Key, T, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyOperationBased<T> = Mutated<Objects<T>>;
@@ -89,8 +89,8 @@ where
     }
 }
 
-/// Whether process `me` knows that `other` has received its updates up to `number`. `process` is
-/// the state of `me`. Its disk always counts, but its memory counts only under `BY_COPIES`.
+/// Whether `me`, in the state `process`, knows that `other` has received the first `number` updates
+/// from `me`. Volatile state is consulted only if `rule` is `BY_COPIES`, which assumes no crashes.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

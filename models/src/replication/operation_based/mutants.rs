@@ -6,8 +6,8 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// The replicated sets, for which the mutants are declared. A mutant that replaces a rule also
-/// works with the other data types. Bugs in effects, recovery or timers work only with sets.
+/// The replicated-set protocol, for which the mutants are declared. A mutant that overrides a
+/// `Rules` method also works with other CRDTs. Bugs in effects, recovery or timers need sets.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

@@ -19,7 +19,7 @@ mod shown;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// Registers at a primary and its backups.
+    /// The primary–backup replication protocol.
     #[derive(Clone, Copy, Debug)]
     pub struct PrimaryBackup;
 }

@@ -1,4 +1,4 @@
-//! Shows a process's copies, its last write number and the backups' progress in the Explorer.
+//! Shows a replica's values, its last write number and the backups' progress in the Explorer.
 
 use quorate::protocol::Protocol;
 use quorate::replication::Operation;

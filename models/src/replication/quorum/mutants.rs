@@ -1,4 +1,4 @@
-//! Mutants of quorum registers, each with its violated guarantee and an instance that shows it.
+//! Mutants of quorum registers. Each names the property that it violates, and in which instance.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replication::Ticket;

@@ -1,4 +1,4 @@
-//! Shows a process's versions and the operations that it coordinates in the Explorer.
+//! Describes a process for the Explorer: its versioned values and the operations it coordinates.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessSet, Protocol};

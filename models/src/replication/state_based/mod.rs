@@ -25,7 +25,7 @@ pub mod entry {
     pub struct StateBased;
 }
 
-/// State-based CRDTs with replaceable rules.
+/// The state-based CRDT protocol, with dynamic `Rules` so that mutants can override them.
 pub type Objects<T> = StateBased<Key, T, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyStateBased<T> = Mutated<Objects<T>>;
@@ -92,12 +92,11 @@ where
     }
 }
 
-/// The part of a process's state that cannot be lost. This is its memory under `BY_COPIES`, which
-/// assumes no crashes, and otherwise its disk.
+/// The part of a process's state that cannot be lost, which is normally its disk. The rule
+/// `BY_COPIES` assumes no crashes, so it uses the volatile state instead.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
-    /// The peers that may lack the latest copy. `None` means all peers, which is what a process
-    /// assumes after a crash.
+    /// The peers that may lack this process's current copy. `None` means all, as after a crash.
     behind: Option<&'a Behind<Key>>,
 }
 

@@ -8,8 +8,8 @@ use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The replicated sets, for which the mutants are declared. A mutant that replaces a rule also
-/// works with the other data types. Bugs in effects, recovery or timers work only with sets.
+/// The CRDT on which the mutants are declared. Mutants that override `Rules` also apply to the
+/// other CRDTs. Mutants of effects, recovery or timers apply only to sets.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

@@ -1,4 +1,4 @@
-//! Shows a process's versioned copies in the Explorer, and the replicas that may lack them.
+//! Shows a replica in the Explorer: its objects, their versions, and the peers that may be behind.
 
 use itertools::Itertools;
 use quorate::protocol::Protocol;
@@ -23,7 +23,7 @@ pub fn facts<T: DataType>(protocol: &impl Protocol, state: &State<Key, T>) -> Ve
     copies.chain(resent(protocol, &state.behind)).collect()
 }
 
-/// The objects that a process resends.
+/// Lists, for each peer, the objects that are resent because their last change is unacknowledged.
 pub(in crate::replication) fn resent(
     protocol: &impl Protocol,
     behind: &Behind<Key>,

@@ -98,14 +98,13 @@ impl Replicated<object::Registers> for AnyTConnected {
     }
 }
 
-/// Whether a process waits for the centre to respond to a request.
 fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     let state = process.state;
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// Whether `centre` no longer needs `process` to acknowledge the version with the vector clock
-/// `includes`. Either `centre` has a later version, or it already has the acknowledgement.
+/// True if the central process has `process`'s acknowledgement of a version of `key`, or if it has
+/// a later version. `includes` is the vector clock of the version in question.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

@@ -32,7 +32,7 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// This model passes its rule indices straight to `spent`, so the two numberings must match.
+// These constants index the rules for discarding obsolete messages. `spent` gets them unconverted.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {

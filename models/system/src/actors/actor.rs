@@ -4,7 +4,7 @@
 //! atomically. Use them in models without crashes, because a crash erases an actor's outputs and
 //! restores its used-up requests. [`ActorSystem`](crate::ActorSystem) has neither problem.
 //!
-//! Requests of the application are pseudo-timers; outputs are collected in the actor's state.
+//! Each application request is modelled as a timer. Outputs are collected in the actor's state.
 
 #![expect(deprecated, reason = "this module implements `ProcessActor`")]
 
@@ -106,7 +106,7 @@ impl<P: Protocol> ProcessActor<P> {
     }
 }
 
-/// Writes the state only if it changed, because Stateright treats a borrowed state as a no-op.
+/// Writes the state only if it changed, because Stateright detects no-op steps by `Cow::Borrowed`.
 fn replace<P: Protocol>(state: &mut Cow<'_, ActorState<P>>, next: ActorState<P>) {
     if **state != next {
         *state = Cow::Owned(next);
@@ -158,7 +158,7 @@ impl<P: Protocol> Actor for ProcessActor<P> {
     ) {
         let input = match timer {
             ActorTimer::Timer(set) if !(self.permits)(self.me, &state.process, set) => {
-                // Set the timer again, so that the step is a no-op.
+                // Stateright clears a timer that fires. Set it again, so that the step is a no-op.
                 return out.set_timer(timer.clone(), model_timeout());
             }
             ActorTimer::Timer(timer) => Input::Timeout(timer.clone()),

@@ -107,8 +107,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Downgrade the unconfirmed failure to undecided. For random walks, keep it as a
-            // failure, because there an undecided property counts as a pass.
+            // Report the unconfirmed violation as undecided (`None`). Random walks count undecided
+            // as a pass, so they still report the violation.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

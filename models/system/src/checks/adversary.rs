@@ -59,7 +59,7 @@ pub trait Served<P: Protocol>: Clone + Send + Sync + 'static {
     /// Whether the processes are ready to serve requests. The partition begins at that point.
     fn are_ready(&self, processes: &[&P::State]) -> bool;
 
-    /// The canonical form of a state, if ballots or terms are renumbered: see [`Quotient`].
+    /// Renumbers ballots or terms canonically, for [`Quotient`]. The default changes nothing.
     fn canonical(
         &self,
         _system: &System<P, Adversary<Self>>,
@@ -112,7 +112,6 @@ impl<P: Protocol + 'static, S: Served<P>> Application<P> for Adversary<S> {
         }
     }
 
-    /// One run includes the write, and the other omits it.
     fn initials(&self) -> Vec<Asked> {
         let without = Asked {
             write: Progress::Omitted,
@@ -181,7 +180,7 @@ pub struct Attack {
     pub writer: ProcessId,
     /// The process that receives the read.
     pub reader: ProcessId,
-    /// The side of the partition without process 0.
+    /// The processes that the partition separates from process 0.
     pub cut: ProcessSet,
     /// The violated guarantee and a counterexample, or `None` if no violation was found.
     pub given_up: Option<(GivenUp, RunReport)>,
@@ -301,13 +300,13 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
     model.commutes(state, &claimed(model.model.0).fairness, &[])
 }
 
-/// The search for one combination of writer, reader and partition, without the protocol's types.
+/// A type-erased search for one combination of writer, reader and partition.
 struct Siege<'a> {
-    /// The first property is linearizability, and the others are availability.
+    /// The model. Its first property checks linearizability, and the others check availability.
     subject: &'a dyn Subject,
     /// The first state of the runs in which nothing is written.
     without: ids::state::State,
-    /// Returns the status of the read request, given the id of a view.
+    /// Returns the status of the read, given the id of an interned `Asked`.
     read: &'a dyn Fn(Id) -> Progress,
     reader: ProcessId,
     cut: ProcessSet,

@@ -17,11 +17,11 @@ use crate::processes::{Action, Event};
 pub struct Cost {
     /// Messages sent.
     pub messages: usize,
-    /// Messages sent between different nodes, when one node hosts several roles.
+    /// Messages sent, excluding those between processes on the same node.
     pub between_nodes: usize,
     /// The length of the longest causal chain of messages until the decision is known.
     pub delays: usize,
-    /// Forced log writes, which later effects wait for.
+    /// Forced log writes, which must be durable before the process's later effects happen.
     pub forced: usize,
     /// Non-forced log writes.
     pub lazy: usize,
@@ -34,7 +34,7 @@ pub struct CostReport {
     pub model: &'static str,
     /// The size of the instance, such as its number of participants or acceptors.
     pub processes: String,
-    /// The run, in a few words.
+    /// A short description of the measured run.
     pub run: &'static str,
     /// The cost of the run.
     #[serde(flatten)]
@@ -84,9 +84,9 @@ pub struct Counted<P: Protocol + 'static, A: Application<P> + 'static> {
     /// Counting begins when this predicate first becomes true. The step that makes it true is
     /// counted.
     pub begins: fn(&SystemState<P, A>) -> bool,
-    /// Whether all waiting processes know the decision. Later messages add no message delays.
+    /// True once all waiting processes know the decision. `Cost::delays` then stops growing.
     pub ends: fn(&SystemState<P, A>) -> bool,
-    /// The node that hosts a process, when roles share nodes.
+    /// Maps a process to the node that hosts it. Several processes may share a node.
     pub node: fn(&P, ProcessId) -> usize,
 }
 
@@ -115,7 +115,7 @@ where
         network: NetworkKind::Bag,
         // Count a retransmission even while an earlier copy is in flight.
         copies_max: u8::MAX,
-        // Timers are needed only to reach a ready state. The measured run below fires none.
+        // Timers fire only until `is_ready` holds, and never in the measured run.
         timers: Timers::Accurate,
         ..Environment::default()
     };

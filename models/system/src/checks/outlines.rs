@@ -12,16 +12,16 @@ use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
 
-/// Collects the kind and the scopes of each property. Querying a scope calls the predicate, so an
-/// unscoped predicate is evaluated once, on an initial state or a first step. `typed` converts ids
-/// to a state of `model`.
+/// Finds each property's kind and scopes (the parts of a state that it reads). A predicate reports
+/// its scope when called, so one that declares no scope is evaluated once, on an initial state or a
+/// first step. `typed` converts interned ids to a state of `model`.
 pub(super) fn outlines<M: OfSystem>(
     model: &M,
     properties: &[Property<M>],
     typed: &dyn Fn(&[Id]) -> M::State,
 ) -> Vec<Outline> {
     let system = model.system();
-    // Ignore a panic here, because the search will report it together with its run.
+    // Ignore a panic here, because the search will hit it again and report it with a trace.
     let initial = catch_unwind(AssertUnwindSafe(|| system.initial_ids())).unwrap_or_default();
     let state = initial.first().map(|state| typed(state));
     let step = first_step(&system.on_ids(), &initial);
@@ -72,7 +72,7 @@ pub(super) fn outlines<M: OfSystem>(
     outlines
 }
 
-/// Finds the first step from an initial state, which may be a stuttering step.
+/// Finds one step from an initial state. The step may leave the state unchanged.
 fn first_step<'a>(
     system: &IdSystem<'_>,
     initial: &'a [State],

@@ -22,7 +22,8 @@ use crate::processes::Action;
 
 const READS_BACK: &str = "The records on disk match Protocol::durable";
 
-/// A state of a [`ProtocolCheck`]. Its `view` is an [`Observed`](crate::Observed).
+/// A state of a [`ProtocolCheck`]. Its field `view`, an [`Observed`](crate::Observed), holds the
+/// requests and outputs so far.
 pub type ProtocolState<P> = SystemState<P, Script<P>>;
 
 type Model<P> = System<P, Script<P>>;
@@ -165,9 +166,9 @@ where
         self
     }
 
-    /// Checks liveness under partial synchrony, which may begin in any state: see [`settle`].
-    /// The bounds on timers end at stabilisation, and every request is eventually submitted. The
-    /// added fairness assumptions do not apply. The flag `--settles` turns this on and off.
+    /// Checks liveness under partial synchrony, which may begin in any state: see [`settle`]. After
+    /// stabilisation, `bound_timers` no longer applies and every request is eventually submitted.
+    /// Assumptions added with `fairness` are ignored. The flag `--settles` turns this on and off.
     pub fn settles(mut self, settling: Settling<P>) -> Self {
         self.settling = Some(settling);
         self
@@ -266,8 +267,8 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // These timers wait for quiescence, so they need strong fairness. One process's
-        // retransmissions can disable the other processes' timers infinitely often.
+        // Accurate timers fire only when the system is idle. They need strong fairness,
+        // because one process's retransmissions can disable the others' timers infinitely often.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

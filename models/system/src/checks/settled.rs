@@ -23,7 +23,7 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// If a merging search gives this reason, `run_merging` repeats the check with an exact search.
+/// On seeing this reason, `run_merging` repeats the check without over-approximating.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
@@ -37,9 +37,9 @@ pub(super) struct Notes {
     /// The undecided properties, each with the reason.
     refused: Vec<(&'static str, String)>,
     endless: Option<PropertyReport>,
-    /// See [`Liveness::evaluated`].
+    /// The indexes of the invariants that were checked after stabilisation.
     pub evaluated: Vec<usize>,
-    /// See [`Liveness::skips_pairs`].
+    /// Whether invariants on pairs of processes were fully checked only in quiescent states.
     pub skips_pairs: bool,
 }
 
@@ -106,8 +106,7 @@ pub(super) fn add_verdicts<'a>(
                 None
             }
             None => None,
-            // Leave the property undecided, because merged states may be unreachable. An exact
-            // search follows.
+            // `Merging` over-approximates, so leave the verdict to the exact search that follows.
             Some(_) if mode == Mode::Merging => None,
             Some(Finding::Violated(run)) => {
                 let is_valid = |run: &_| {

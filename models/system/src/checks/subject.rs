@@ -1,4 +1,4 @@
-//! Adapts a typed model and its properties to the id engine. [`explore`] is the typed entry point.
+//! Adapts a model and its properties to the search on interned ids. [`explore`] is the entry point.
 
 use std::ptr::fn_addr_eq;
 
@@ -79,8 +79,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
 /// A version of [`quorate_checker::explore()`] that is specialised for systems, and several times
 /// as fast. The results are the same, except that step properties also see stuttering steps.
 ///
-/// If the system [settles](crate::settle), the search uses subsumption, and checks liveness from
-/// every state that it stores.
+/// After [`settle`](crate::settle), the search skips states that a stored state subsumes, and
+/// checks liveness from every stored state.
 ///
 /// # Panics
 ///
@@ -183,8 +183,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// Compares function pointers to recognise the built-in reductions. Their cached tables are
-    /// valid only for their own canonicalisation function.
+    /// Recognises a built-in reduction by the address of its canonicalisation function, because the
+    /// reduction's caches are valid only for that function.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

@@ -20,19 +20,19 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties with an unconfirmed violation: a merged state violates them, but the search
-    /// stopped early.
+    /// The properties with an unconfirmed violation. A state built by `Mode::Merging` violates
+    /// them, but that state may be unreachable, and the search stopped early.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
-/// Checks the properties with the subsumption search. In merging mode a witness may be spurious, so
-/// its property stays undecided. The argument of `inspect` says whether the safety search was
-/// exhaustive: see [`subsumption::search`].
+/// Checks the properties with the subsumption search. Under `Mode::Merging` a witness may be
+/// spurious, so its property stays undecided. `inspect` is called after the safety search, with
+/// `true` if that search was exhaustive: see [`subsumption::search`].
 ///
 /// # Errors
 ///
-/// If only the full search can decide the properties.
+/// If only a search without subsumption can decide the properties.
 pub(super) fn explore<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     mode: Mode,
@@ -150,9 +150,9 @@ fn confirmed(
     })
 }
 
-/// Returns `Declined` if the full search is still needed, which happens in two cases. First, no
-/// step changes a process, so the properties may hold vacuously. Second, an unscoped property is
-/// still undecided, and no other property has already failed the check.
+/// Returns `Declined` if a search without subsumption is still needed. There are two cases. First,
+/// no step changes a process, so the properties may hold vacuously. Second, a property that may
+/// read the whole state is still undecided, and no other property has failed the check.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -202,8 +202,7 @@ fn use_shortest<'a>(
     shortened
 }
 
-/// Returns the safety properties. They form a prefix, because `settle` sorts liveness properties
-/// last.
+/// Relies on `crate::settle`, which sorts the liveness properties last.
 fn without_liveness<'p, 'a>(
     properties: &'p [Property<IdModel<'a>>],
 ) -> &'p [Property<IdModel<'a>>] {
@@ -231,8 +230,8 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Visits every state, without subsumption. If the system both settles and uses a quotient,
-/// liveness is skipped, because checking it here would be unsound.
+/// Searches without subsumption. Skips liveness if partial synchrony (`tables.settles`) is combined
+/// with a state reduction such as symmetry, because checking it here would be unsound.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

@@ -1,4 +1,4 @@
-//! Runs command-line checks, mutants and the Explorer on a system, using the id engine.
+//! Runs command-line checks, mutants and the Explorer on a system, with states stored as ids.
 
 use std::cell::{Cell, OnceCell};
 use std::fmt::Debug;
@@ -35,8 +35,8 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// Makes the model keep spent messages, and appends the property that they have no effect. If
-    /// `is_only` is set, all other properties are removed.
+    /// Stops the model from discarding obsolete messages, and adds the property that they have no
+    /// effect. If `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
     /// See [`Settings::properties`].
@@ -87,16 +87,15 @@ pub(super) fn found(subject: &dyn Subject, options: &Options<'_>) -> Found {
     Found::of(&claimed(subject).model, &explore_ids(subject, options))
 }
 
-/// Builds a system on demand. A check covers its properties and the soundness of its reductions.
+/// Builds a system on demand, to check its properties and the soundness of its reductions.
 pub(crate) struct SystemModel(pub Box<dyn Fn() -> Box<dyn Built>>);
 
 fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// Calls [`run`] with the id engine. `inspect` is called right after the safety search, before any
-/// later search adds steps to the tables. Its argument says whether the safety search was
-/// exhaustive.
+/// Calls [`run`] on an `IdModel`. `inspect` is called right after the safety search, before a later
+/// search caches more steps. Its argument is true if the safety search was exhaustive.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -111,8 +110,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // Force subsumption for a liveness mutant under symmetry. The full search would skip liveness
-    // there, and miss the bug.
+    // If a mutant should violate liveness and symmetry reduction is on, force a subsumption search
+    // (`Mode::Exact`). The full search would skip liveness, and miss the bug.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -137,8 +136,8 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // Run `inspect` on a separate search that never stabilises. It checks the reductions
-            // against all cached steps, and steps after stabilisation would mislead it.
+            // `inspect` checks the reductions against all cached steps, and steps after
+            // stabilisation would mislead it. So call it first, after a search without such steps.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -219,7 +218,8 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// The subsumption mode for a request. Mutants use `Exact`, as merging cannot confirm a violation.
+/// Chooses the kind of subsumption search, if any. A mutant (`request.target`) never uses
+/// `Merging`, because that mode cannot confirm a violation.
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -236,8 +236,8 @@ impl SystemModel {
         built
     }
 
-    /// Checks that spent messages have no effect, if `subject` removes any. Returns the duration in
-    /// seconds, and the verdict. If `options` is given, also searches for a counterexample.
+    /// Checks that messages discarded as obsolete (spent) have no effect. Returns the seconds taken
+    /// and the verdict. If `options` is given, also searches for a counterexample.
     fn check_spent(
         &self,
         subject: &dyn Subject,
@@ -302,15 +302,15 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // When confirming a liveness result, skip the reduction checks so that liveness is checked
-        // sooner. The preceding merging search has already passed them.
+        // Skip the reduction checks to reach a liveness verdict sooner. `Mode::Confirming` runs
+        // only after those checks have passed in `Mode::Merging`.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // The time of a subsumption search already includes the reduction checks.
+        // Only a full search omits the reduction checks from its own time, so add them here.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
@@ -325,21 +325,19 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = spent {
-            // Omit the Explorer URL. The counterexample needs spent messages to stay in flight, and
-            // the Explorer keeps them only for mutants.
+            // Omit the Explorer URL. The counterexample needs obsolete messages to stay in flight,
+            // and the Explorer keeps them only for mutants.
             verdict.address = None;
             check.properties.push(verdict);
         }
         report
     }
 
-    /// Runs a merging search, which over-approximates the reachable states and so can prove
-    /// invariants. Its witnesses may be spurious, so an exact search then decides the properties
-    /// that had one.
+    /// Runs a search that merges states, which over-approximates and so can prove invariants. Its
+    /// examples and counterexamples may be spurious, so an exact search rechecks those properties.
     ///
-    /// The exact search rechecks all properties in two cases: a reduction check failed on the
-    /// merged states, or an invariant failed after stabilisation. Only the liveness search reaches
-    /// the latter states.
+    /// The exact search rechecks all properties if a reduction check failed. It also does so if an
+    /// invariant failed after stabilisation, because only the liveness search gets that far.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         // Only an exact search can produce a run that shows unbounded growth or a queue overflow.
@@ -406,8 +404,8 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model for finding a counterexample to `property`. For `SPENT`, that model must
-    /// keep spent messages in flight.
+    /// Builds the model for finding a counterexample to `property`. `SPENT` says that obsolete
+    /// messages have no effect, so its model must keep them in flight.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::{Disk, Environment, Timers};
 
 /// The maximum number of permutations (7 factorial). The limit exists because each process state,
-/// message and view is stored once per permutation.
+/// message and application state is stored once per permutation.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.

@@ -110,7 +110,6 @@ pub struct Environment {
 }
 
 impl Default for Environment {
-    /// Uses a set network, an atomic disk and asynchronous timers, without crashes or partitions.
     fn default() -> Self {
         Self {
             network: NetworkKind::Set,

@@ -38,7 +38,7 @@ pub fn spread(number: u64) -> usize {
     ((number ^ number >> 29).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 40) as usize
 }
 
-/// A key of a [`Cache`]. The key's second word must not be zero.
+/// A key of a [`Cache`]. `key[1]` must not be zero, because an empty slot has a zero key.
 pub type Key = [u64; 2];
 
 /// Packs three numbers into a `Key`.

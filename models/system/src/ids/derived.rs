@@ -1,10 +1,10 @@
-//! Defines the keys under which a process, outbox, message or view caches values computed from it.
+//! Cache keys for results computed from an interned process, outbox, message or observer state.
 
 use super::Id;
 use super::index::ID_BITS;
 use super::row::Row;
 
-/// The kinds of keys in a record's `derived` row.
+/// The kinds of results that an interned value caches in its `derived` field.
 #[derive(Clone, Copy)]
 pub enum Derived {
     /// The outbox after a list of messages is sent.
@@ -17,11 +17,11 @@ pub enum Derived {
     PushedOut,
     /// The lists of messages that a crash may remove from the outbox.
     CrashLosses,
-    /// The index of the outbox's typed form.
+    /// The index of the decoded outbox, which holds envelopes instead of their ids.
     Typed,
-    /// The view after a request.
+    /// The application's observer state (`View`) after a request is submitted.
     Submitted,
-    /// The view after outputs.
+    /// The application's observer state (`View`) after a list of outputs.
     Outputs,
     /// The list of the value's permuted copies, one for each permutation of the processes.
     Forms,
@@ -31,7 +31,7 @@ pub enum Derived {
     Renamed,
     /// Like `Sent`, but adds only the messages that `Application::is_recorded` selects.
     Recorded,
-    /// Like `Sent`, but for sends after stabilisation, when every copy is kept and delivered once.
+    /// Like `Sent`, but after stabilisation: duplicates are not merged, and each is delivered once.
     SentOnce,
 }
 

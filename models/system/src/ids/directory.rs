@@ -1,5 +1,5 @@
-//! Gives each thread flat arrays of references to the shared records, and of their hashes. A
-//! look-up by id then takes a single memory load.
+//! Gives each thread flat arrays that map ids to the records in the shared `Tables`, and to their
+//! hashes. A look-up then takes a single memory load.
 
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};

@@ -8,7 +8,7 @@ use hashbrown::HashTable;
 
 use super::Id;
 
-/// The number of bits in an id. A `Row` key uses the remaining bits of its `u32` as a tag.
+/// The number of bits in an id. Cache keys pack a tag into the remaining bits of a `u32`.
 pub const ID_BITS: u32 = 28;
 
 /// A hash index from values to their ids. The caller stores the values themselves.
@@ -64,7 +64,7 @@ impl<R> Default for Records<R> {
 }
 
 impl<R> Records<R> {
-    /// Interns `items`. `key` reads the slice of a record, and `record` builds a new record.
+    /// Returns the id of the record whose `key` equals `items`. Inserts `record()` if none exists.
     pub fn intern<T: Eq + Hash>(
         &self,
         items: &[T],

@@ -11,7 +11,7 @@ use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, Party};
 
-/// The result of the check: a [`crate::Asked`] with ids in place of typed values.
+/// The result of `check_forgetting`, with interned ids. The typed form is [`crate::Asked`].
 pub struct Inquired {
     pub messages: usize,
     pub parts: usize,
@@ -19,11 +19,10 @@ pub struct Inquired {
     pub violation: Option<Violation>,
 }
 
-/// A message that is wrongly treated as spent, and the reason. The typed form is
-/// [`crate::Violation`].
+/// A message wrongly discarded as obsolete, and the reason. See [`crate::Violation`].
 pub type Violation = (Id, Fault);
 
-/// A [`crate::Fault`] with ids in place of typed values.
+/// Why a message must not be discarded. The typed form is [`crate::Fault`].
 pub enum Fault {
     Revived { before: Id, after: Id },
     RevivedByView,
@@ -44,7 +43,7 @@ pub struct Probed {
 }
 
 impl IdSystem<'_> {
-    /// Checks every spent message that was ever sent. Requires a prior exhaustive search.
+    /// Checks that discarded messages have no effect. Requires a prior exhaustive search.
     pub fn check_forgetting(&self) -> Inquired {
         if self.tables.symmetry.is_some() {
             // Intern the permuted messages too, because the unreduced model would send them.
@@ -64,7 +63,7 @@ impl IdSystem<'_> {
     }
 }
 
-/// A bit set of indexes of process states or views.
+/// A set of process states or application states, with one bit per state.
 #[derive(Clone, Eq, Hash, PartialEq)]
 struct Bits(Box<[u64]>);
 
@@ -93,8 +92,7 @@ impl Bits {
     }
 }
 
-/// Interned bit sets. Each holds the states that satisfy one condition of a rule. Interning pays
-/// off because many conditions select the same states.
+/// Interned sets of states. Interning pays off because many discard rules select the same states.
 #[derive(Default)]
 struct Sets {
     all: Vec<Bits>,
@@ -125,8 +123,6 @@ struct Parts {
     sets: Sets,
 }
 
-/// A message under check. Each entry of `rules` gives the states in which one rule treats the
-/// message as spent.
 struct Checked {
     message: Message,
     rules: Vec<Rule>,
@@ -138,8 +134,8 @@ impl Checked {
     }
 }
 
-/// The sender states, receiver states and views in which a rule treats one message as spent. Each
-/// is an index into a `Sets`.
+/// The states of the sender, the receiver and the application (`view`) in which one rule discards
+/// one message as obsolete. Each `u32` is the index of a set in `Sets`.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -154,14 +150,14 @@ struct Inquiry<'a> {
     parts: Vec<Parts>,
     views: Vec<Id>,
     view_sets: Sets,
-    /// The indexes of the view before and after each step.
+    /// Each change of the application's state, as `(before, after)` indexes into `views`.
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
     /// Caches `is_answered_in_vain`. The key is `(message, rule, reply, mask)`, where `mask` holds
-    /// the rules that may make the reply spent.
+    /// the rules that may discard the reply.
     answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -223,8 +219,7 @@ impl<'a> Inquiry<'a> {
         self.check_that_answers_end()
     }
 
-    /// Returns the index of message `id` in `self.messages`. If the message is new, evaluates every
-    /// rule for it and appends it.
+    /// Returns the index of message `id` in `self.messages`, after appending it if it is new.
     fn number(&mut self, id: Id) -> usize {
         if let Some(&known) = self.numbers.get(&id) {
             return known;
@@ -237,7 +232,7 @@ impl<'a> Inquiry<'a> {
             rules
         };
         let receivers = past(Party::Receiver, &self.parts[to].all);
-        // If no receiver matches any rule, the other conditions need not be evaluated.
+        // Skip the other parties if no receiver state lets any rule discard the message.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(Party::Sender, &self.parts[from].all),
@@ -292,8 +287,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Finds a step that takes `process` from a state in `set` to a state outside it. A request
-    /// counts only if one of `views` allows it.
+    /// Finds a step that takes `process` out of the states in `set`. Ignores client requests that
+    /// are enabled in none of the application states in `views`.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -315,7 +310,7 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Delivers each new message to every receiver state in which it is spent.
+    /// Delivers each new message in every receiver state in which the search may discard it.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
@@ -332,8 +327,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers the spent ones among `messages` to process `at`, and checks the effects. All states
-    /// in `group` have the same volatile state, so only the first is stepped.
+    /// Delivers each obsolete message in `messages` to process `at`, and checks the effects. The
+    /// process states in `group` share their volatile state, so testing the first is enough.
     fn deliver_to(
         &mut self,
         at: usize,
@@ -363,8 +358,8 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// Lists the `(rule, receiver state)` pairs that make `self.messages[number]` spent. Considers
-    /// only the states in `group`, which belong to process `at`.
+    /// Lists each `(rule, state)` such that `rule` may discard `self.messages[number]` when its
+    /// receiver, process `at`, is in `state`. Considers only the states in `group`.
     fn spent_at(
         &self,
         at: usize,
@@ -380,9 +375,8 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Whether the reply to a spent message is itself spent, in every state that the reply's
-    /// destination can be in. `answer` is the reply, and `part` is the state of the replying
-    /// process.
+    /// Whether `answer`, a reply to the obsolete message `number`, is itself obsolete in every
+    /// state that its receiver can be in. `part` is the state of the replying process.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),

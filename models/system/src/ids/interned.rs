@@ -1,8 +1,8 @@
 //! Interns values and memoises functions.
 //!
-//! The states of a system share few distinct parts: processes, outboxes, views. Each is allocated
-//! once and never freed, so its handle is one word that is copied, compared and hashed without
-//! reading the value.
+//! Many states share the same parts, such as process states and outboxes. Each distinct part is
+//! allocated once and never freed. Its handle is a pointer that is copied, compared and hashed
+//! without reading the value.
 
 use std::fmt::{self, Debug};
 use std::hash::{BuildHasher, Hash, Hasher};
@@ -58,7 +58,7 @@ impl<T, M> Interned<T, M> {
     }
 }
 
-/// Concatenates two independent 64-bit hashes. The seeds are fixed, so every run agrees.
+/// Concatenates two independent 64-bit hashes. Fixed seeds make the result reproducible.
 pub(crate) fn content_hash<T: Hash>(value: &T) -> u128 {
     const SEEDS: [u64; 2] = [0x5155_4f52_4154_4521, 0x494e_5445_524e_4544];
     let [high, low] = SEEDS.map(|seed| quality::FixedState::with_seed(seed).hash_one(value));

@@ -20,13 +20,12 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// For each predicate, the index of its property (or of its `Plane`, for a liveness predicate).
+    /// For each predicate, its property's index. For liveness, its index in `mark`'s `planes`.
     indexes: Vec<usize>,
     predicates: Vec<T>,
-    /// The inputs on which the predicates were already evaluated without finding a witness.
+    /// The inputs that are known to give no example or counterexample.
     cache: Cache<()>,
-    /// Cached bit masks. `Judge::mark` stores which predicates are true. [`Judge::messages`] stores
-    /// which messages it has already checked.
+    /// Caches a mask of true predicates for `Judge::mark`, or checked messages for `messages`.
     bits: Cache<u64>,
 }
 
@@ -154,9 +153,8 @@ impl<'a> Judge<'a> {
         retain(&mut self.of_steps, open);
     }
 
-    /// Evaluates the state properties on `class`, and appends those with a witness to `witnessed`.
-    /// Skips the parts of the state that are unchanged from `parent`, because they were checked
-    /// there.
+    /// Appends to `witnessed` each state property for which `class.state` is an example or a
+    /// counterexample. Skips the parts that are unchanged from `parent`, which was already checked.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -196,8 +194,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Evaluates the per-message properties on `messages`, and appends those with a witness to
-    /// `witnessed`. `tuple` is the rest of the state.
+    /// Appends to `witnessed` each per-message property for which one of `messages` is an example
+    /// or a counterexample. `tuple` is the state without its messages.
     ///
     /// Each message comes with its index on its link. That index selects a bit in a cached mask, so
     /// one cache entry covers 64 messages.
@@ -233,7 +231,7 @@ impl<'a> Judge<'a> {
         (self.of_steps.iter()).any(|group| can_see_stuttering(system, &group.scope.reads))
     }
 
-    /// Calls `witness` with the index of each property that the step witnesses.
+    /// Calls `witness` with each property index for which `step` is an example or a counterexample.
     #[inline]
     pub fn step(
         &mut self,
@@ -251,8 +249,8 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // Skip the group while no promise is broken. This misses nothing, because the flag
-                // is set before the offending step is cached.
+                // A `Promise` is an assertion about one protocol call. Skipping is safe until one
+                // fails, because the flag is set before the failing step is cached.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -284,8 +282,8 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Use a cache only for `AllButNetwork`. The caches of the other scopes record just
-                // "no witness here", but liveness needs the predicate's actual value.
+                // Use a cache only for `AllButNetwork`. The other caches record only the inputs
+                // that were checked, but liveness needs the predicate's value.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -391,8 +389,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Visits a cache key for each input that `reads` selects in `state`, such as each process or each
-/// pair. Skips the inputs that `new` shows to be unchanged from the parent state.
+/// Calls `visit` with a cache key for each input that `reads` selects in `state`, such as each
+/// process or each pair. Skips unchanged inputs: `new` is the difference from the parent state.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

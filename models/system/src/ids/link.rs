@@ -1,8 +1,8 @@
 //! Applies the network's rules to the messages that one process has in flight.
 //!
-//! The messages are in canonical order: sorted by value, or on a FIFO network by receiver and then
-//! in the order of sending. The rules are generic over the handle of a message, because
-//! [`Outbox`](crate::Outbox) uses the same rules.
+//! The messages are kept in canonical order. A FIFO network sorts them by receiver and then by time
+//! of sending, and other networks sort them by value. The functions are generic over `Handle` so
+//! that [`Outbox`](crate::Outbox) can use them too.
 
 use std::cmp::Ordering;
 
@@ -64,7 +64,7 @@ pub fn insert<H: Handle>(
     in_flight.insert(in_flight.partition_point(is_before), message);
 }
 
-/// Restores the canonical order after messages were replaced.
+/// Sorts `in_flight` into canonical order. `by_value` compares messages on the same link.
 pub fn sort<H: Handle>(
     in_flight: &mut Vec<H>,
     kind: NetworkKind,
@@ -107,9 +107,9 @@ pub fn remove_last<H: Handle>(in_flight: &mut Vec<H>, messages: &[H]) {
     }
 }
 
-/// Lists every combination of messages that a crash of the sender may lose. A bag network loses any
-/// subset. A FIFO link loses a suffix, as a broken connection does. A set network loses nothing,
-/// because it never has to deliver a message anyway.
+/// Lists every combination of messages that a crash of the sender may lose. `Bag` loses any subset.
+/// `Fifo` loses a suffix of each link, as a broken connection does. `Set` loses nothing, because
+/// such a network may already leave any message undelivered.
 pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>> {
     let groups: Vec<&[H]> = match kind {
         NetworkKind::Set => Vec::new(),

@@ -1,14 +1,14 @@
-//! The id engine steps and searches a system. It uses no protocol's types, so it is compiled once.
+//! Runs and searches a system on interned ids. This code is not generic, so it is compiled once.
 //!
-//! Each distinct process, outbox, view and message has an [`Id`], and a record in the [`Tables`].
-//! A state is a short vector of ids ([`state`]). A step looks up what becomes of each part that it
-//! touches. If the tables do not have the answer yet, the step asks the typed code through
-//! [`Code`], and stores the answer.
+//! Each distinct process state, outbox, message and view (application history) has an [`Id`] and a
+//! record in the [`Tables`]. A system state is a short vector of ids ([`state`]). A step looks up
+//! the successor of each id that it affects. On a miss, the step runs the protocol or the
+//! application through [`Code`], and caches the result.
 //!
-//! Ids depend on the timing of threads. The order of actions, fingerprints and canonical forms
-//! therefore come from values and content hashes, never from ids.
+//! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
+//! therefore computed from values and content hashes, never from ids.
 //!
-//! A promise about one call of the protocol is evaluated once, when that step enters the tables.
+//! An assertion about one protocol call (a *promise*) is evaluated once, when the call is cached.
 //! The tables are freed with their `System`. Interned values are never freed, so a memory limit
 //! counts only the growth during a search.
 
@@ -119,18 +119,18 @@ pub struct Outcome {
     pub process: Id,
     /// The id of the list of sent messages.
     pub sent: Option<Id>,
-    /// The id of the released outputs.
+    /// The id of the list of outputs to the application.
     pub outputs: Option<Id>,
 }
 
-/// An event that updates the application's view: a submitted request, or the outputs of a step.
+/// An event that updates the application's history: a submitted request, or the outputs of a step.
 #[derive(Clone, Copy, Debug)]
 pub enum News {
     Submitted(Id),
     Outputs(Id),
 }
 
-/// Selects one of the three conditions in a rule for spent (obsolete) messages.
+/// The part of the state that `Code::past` inspects to decide whether a message is obsolete.
 #[derive(Clone, Copy, Debug)]
 pub enum Party {
     Sender,
@@ -150,21 +150,20 @@ pub enum Note {
     Stabilised,
 }
 
-/// Callbacks into the typed protocol and application. The engine calls them when its tables have no
-/// cached result.
+/// Callbacks that run the protocol and the application when `Tables` has no cached result.
 pub trait Code {
-    /// A process before its first start.
+    /// Returns the state of `process` before it first starts.
     fn blank(&self, process: ProcessId) -> Id;
 
     fn step(&self, process: Id, input: Input) -> Outcome;
 
-    /// The view after a request or outputs.
+    /// Returns the application's history `view`, updated with `news`.
     fn view_after(&self, view: Id, news: News) -> Id;
 
     /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool;
 
-    /// The order of two messages by value.
+    /// Compares two messages by their contents, not by their ids.
     fn compare(&self, one: Id, other: Id) -> Ordering;
 
     /// The kind of a timer that is set at a process.
@@ -173,17 +172,16 @@ pub trait Code {
     /// Sets `withheld[i]` if the application forbids `timers[i]` to fire in `state`.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
-    /// See [`crate::renumbering::bound_unstable_campaigns`].
+    /// Whether the bounds let `process` start an election before stabilisation.
     fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool;
 
-    /// See [`crate::Settling::retrying`].
+    /// Whether the application may keep submitting `request`: see [`crate::Settling::retrying`].
     fn is_retried(&self, request: Id) -> bool;
 
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Returns a copy of `view` in which the [progress](tables::ViewRecord::stage) of the `NewWork`
-    /// client is `stage`.
+    /// Returns a copy of `view` with the given [`stage`](tables::ViewRecord::stage).
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
     /// [`crate::Application::is_recorded`].
@@ -192,15 +190,14 @@ pub trait Code {
     /// [`crate::Application::merge_key`].
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// [`crate::Application::progress`] of a process, or the size of a view.
+    /// Returns [`crate::Application::progress`] for a `Part::Process`, or a `Part::View`'s size.
     fn progress(&self, part: Part) -> u32;
 
-    /// Evaluates the rules that mark `message` as spent (obsolete). `parts` holds states of
-    /// `party`. Sets bit `r` of `rules[i]` if `parts[i]` meets rule `r`'s condition on that party.
+    /// Calls the `Application::is_past_for_*` method that `party` selects on each state in `parts`.
+    /// Sets bit `r` of `rules[i]` if rule `r` considers `message` obsolete in `parts[i]`.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
-    /// Returns copies of the `sent` messages with other ballots or terms. The check of spent
-    /// messages must cover these copies too.
+    /// Returns copies of `sent` with other ballots or terms, for `System::check_forgetting`.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
@@ -213,7 +210,7 @@ pub trait Code {
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
-/// A typed value that can be permuted or renumbered.
+/// A component of a state, in which process ids can be permuted and ballots or terms renumbered.
 #[derive(Clone, Copy, Debug)]
 pub enum Part {
     Process(Id),
@@ -232,7 +229,6 @@ pub struct IdSystem<'a> {
 /// Per-thread caches, buffers and options for stepping an [`IdSystem`].
 #[derive(Default)]
 pub struct Scratch {
-    /// The results of [`Code::past`].
     past: PastCache,
     numbers: NumberCache,
     /// A buffer for the result of a trial step, which tests whether a delivery changes the state.
@@ -242,8 +238,8 @@ pub struct Scratch {
     /// Whether timer guards are forbidden to read the network. The subsumption search sets this,
     /// because it stores most messages outside the state.
     hides_network: bool,
-    /// Whether to ignore outputs between stabilisation and the first request of the `NewWork`
-    /// client. This is set if no liveness goal reads the application's view.
+    /// Whether to freeze the view (the application's history) from stabilisation until the first
+    /// `NewWork` request, by ignoring outputs. This is set if no liveness goal reads the view.
     keeps_view: bool,
     /// Whether to keep messages to crashed processes in flight after stabilisation. Normally they
     /// are dropped.

@@ -1,5 +1,5 @@
-//! Presents every system as the same `stateright::Model` type. Replay, validation, random walks and
-//! reports are generic over the model, so they are then compiled only once.
+//! Wraps every system in one `stateright::Model` type, so that generic code (replay, validation,
+//! random walks and reports) is compiled only once.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub trait Subject: Sync {
     /// The callbacks that find and rename ballots or terms, for [`Reduction::Numbers`].
     fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
 
-    /// Computes the canonical form of `state` with the typed function: see [`Reduction::Typed`].
+    /// Calls the model's custom canonical-form function: see [`Reduction::Typed`].
     fn canonical(&self, state: &[Id]) -> State;
 
     fn property(&self, index: usize) -> Option<&Outline>;
@@ -49,8 +49,8 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Whether `state` is still a witness for `property` when only `processes` are kept. The
-    /// property's scope must allow omitting the other processes.
+    /// Whether `state` is still an example or a counterexample for `property` when restricted to
+    /// `processes`. The property's `Scope` must allow omitting the other processes.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -83,13 +83,13 @@ pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
     (0..).map_while(|index| subject.assumption(index))
 }
 
-/// The equivalence by which states are reduced.
+/// Which states count as equivalent: symmetric ones (`Orbits`), or renumbered ones (`Numbers`).
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Reduction {
     None,
     Orbits,
     Numbers,
-    /// A custom canonical form. The engine has no tables for it, and calls the typed function.
+    /// The model supplies its own canonical-form function, which takes typed states instead of ids.
     Typed,
 }
 
@@ -114,7 +114,7 @@ pub enum Network {
 /// A predicate on states.
 #[derive(Clone, Copy)]
 pub enum Predicate {
-    /// Whether the state is a witness of the property with this index.
+    /// True if the state is an example or a counterexample for the property with this index.
     Witness(usize),
     In(Plane),
 }
@@ -125,8 +125,7 @@ pub struct Outline {
     pub name: &'static str,
     pub expected: bool,
     pub kind: Kind,
-    /// The parts of a state that the main predicate reads. `trigger` and `bound` give the same for
-    /// the other predicates, if the property has them.
+    /// The parts of a state that the property's main predicate (its goal or invariant) reads.
     pub goal: Scope,
     pub trigger: Option<Scope>,
     pub bound: Option<Scope>,
@@ -233,8 +232,7 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// Tries the first `assumptions` fairness assumptions in order. Returns the first fairness
-    /// class that contains `action`.
+    /// The first fairness class that contains `action`, among the assumptions `0..assumptions`.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -258,7 +256,7 @@ impl<'a> Canonicaliser<'a> {
         }
     }
 
-    /// Writes the canonical form of `state` to `canonical`. Search threads pass their `scratch`.
+    /// Writes the canonical form of `state` to `canonical`. `scratch` speeds up renumbering.
     #[inline]
     pub fn write(
         &self,
@@ -346,7 +344,7 @@ pub fn describe_turns<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>, turns: us
     })
 }
 
-/// The model of a subject, with its properties and fairness assumptions.
+/// Builds an `IdModel` from `subject`, with its properties and fairness assumptions.
 pub fn claimed(subject: &dyn Subject) -> Claimed<IdModel<'_>> {
     let model = Quotient::new(Unreduced(subject), |model, state| {
         match model.0.reduction() {
@@ -388,8 +386,8 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // Stuttering matters only once some promise is broken. This misses nothing, because the
-        // flag is set before the offending step is cached.
+        // A promise is an assertion about one protocol call. Stuttering steps can be skipped until
+        // one fails, because `has_broken_promise` is set before the failing step is cached.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -24,14 +24,14 @@ pub struct NumberSet {
     /// Caches the union of this set with each other set.
     unions: Row<1, 16>,
     /// Caches the renaming for states with exactly these ballots or terms. The key encodes the
-    /// target `Form`, the crash count and the `stable` flag.
+    /// renaming's other inputs: the `Form`, `Counters::crashes` and `Counters::stable`.
     pub renamings: Row<1, 4>,
 }
 
 pub struct RenamingRecord {
     /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
-    /// Caches the restriction of this renaming to each set.
+    /// Caches the results of `NumberTables::restricted`, keyed by the id of the `NumberSet`.
     restrictions: Row<1, 16>,
 }
 

@@ -1,9 +1,9 @@
 //! Finds the representative of an orbit under permutations of interchangeable processes.
 //!
-//! The representative is the smallest state of the orbit by the content hashes of its parts, so it
-//! is the same in every run. Each process and each outbox has a *signature*: the smallest hash
-//! among its permuted forms. Only permutations that sort the signatures are compared. Usually just
-//! one permutation does so.
+//! The representative is the orbit's smallest state. States are ordered by content hashes, so the
+//! choice is deterministic. Each process and each outbox has a *signature*: the smallest hash among
+//! its permuted copies. Only permutations that sort the signatures are compared. Usually just one
+//! permutation does so.
 
 use std::cmp::Ordering;
 
@@ -21,7 +21,7 @@ use super::{Id, IdSystem, Part};
 /// The indexes of the permutations that map a state to its representative.
 pub type Smallest = SmallVec<[usize; 6]>;
 
-/// The permuted copies of a process, outbox, message or view, indexed by permutation.
+/// The permuted copies of one part of a state, such as a process, indexed by permutation.
 #[derive(Clone, Copy)]
 struct Forms<'a> {
     all: &'a [Id],

@@ -17,18 +17,17 @@ pub struct Symmetry {
     pub permutations: Vec<(Permutation, Permutation)>,
     /// For each ranking of the processes, caches the list of permutations that sort them by rank.
     pub sorting: Memo<Ranks, Id>,
-    /// The sum of the sizes of the orbits visited so far.
+    /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
     /// The number of permuted states on which the properties were re-evaluated. `differs` is set if
     /// a permutation ever changed a result.
     pub compared: AtomicUsize,
     pub differs: AtomicBool,
-    /// The names of the liveness properties, which are not checked on orbits.
+    /// The liveness properties, which are skipped under symmetry reduction.
     pub left_out: Vec<&'static str>,
 }
 
-/// The rank of each process among its interchangeable peers, ordered by a permutation-invariant
-/// hash.
+/// Each process's rank when interchangeable processes are sorted by a permutation-invariant hash.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {
@@ -65,8 +64,7 @@ impl Symmetry {
         }
     }
 
-    /// Lists the indexes of all permutations except the identity. `content_hash` picks the first
-    /// index, and the list wraps around.
+    /// Lists the indexes of the non-identity permutations, rotated by `content_hash`.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

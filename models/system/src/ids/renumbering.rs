@@ -13,7 +13,7 @@ pub use super::number_tables::Number;
 use super::state::{Counters, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
-/// Maps each ballot or term to its new value. One without an entry keeps its value.
+/// Maps ballots or terms to their new values. Those not in the map are unchanged.
 pub type Renaming = BTreeMap<Number, u64>;
 
 /// A type-erased `Numbering`: callbacks that find and rename ballots or terms.
@@ -29,7 +29,7 @@ pub trait NumberCode {
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
-/// Selects a member of an equivalence class.
+/// Selects one of the states that are equivalent up to a renumbering of ballots or terms.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
@@ -44,8 +44,8 @@ pub struct NumberCache {
     /// For each process state, the hash of its set of ballots or terms, or 0 if not yet computed.
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
-    /// Caches the renaming that makes a state canonical. The key is the sum of the hashes above,
-    /// over the state's processes and outboxes, plus its crash count and `stable` flag.
+    /// Caches the renaming that makes a state canonical. The key is the sum of the state's hashes
+    /// from `in_processes` and `in_outboxes`, plus its crash count and `stable` flag.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }
@@ -104,7 +104,6 @@ impl Renumberer<'_> {
         content_hash(&self.system.tables.numbers.sets.get(set).numbers)
     }
 
-    /// The renaming that converts `state` to `form`.
     fn renaming(self, form: Form, state: &[Id]) -> Id {
         let tables = &self.system.tables.numbers;
         let (set, counters) = (tables.sets.get(self.numbers(state)), Counters::read(state));
@@ -177,7 +176,6 @@ impl Renumberer<'_> {
         })
     }
 
-    /// Applies `renaming` to `part`, whose id is `id`.
     #[inline]
     fn renamed(self, part: Part, id: Id, renaming: Id) -> Id {
         let numbers = &self.system.tables.numbers;

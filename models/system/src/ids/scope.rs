@@ -16,12 +16,12 @@ use std::sync::{Arc, Weak};
 /// when it meets a new process state.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
-    /// The whole state: there is no cache.
+    /// The whole state. The predicate's results are not cached.
     Everything,
-    /// The processes, the view and the counters, together.
+    /// The whole state except the messages in flight.
     AllButNetwork,
-    /// All running processes, together with the progress of the `NewWork` client. Only liveness
-    /// goals have this scope.
+    /// All running processes, and the progress of the client that starts after stabilisation
+    /// (`NewWork`). Only liveness goals have this scope.
     Running,
     View,
     EachProcess,
@@ -29,20 +29,20 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
-    /// The view, together with the messages that `Application::is_recorded` selects.
+    /// The application's history, and the messages that `Application::is_recorded` selects.
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Only whether the step breaks a promise (an assertion about one call of the protocol).
+    /// The result of an assertion about the step's call into the protocol.
     Promise,
-    /// Marks the built-in property that renumbering preserves transitions, for which the search has
-    /// a fast path on ids. The list identifies the property's fairness assumptions by function
-    /// address.
+    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The list
+    /// holds the function addresses of the check's fairness assumptions. If the search has the same
+    /// assumptions, it runs the check directly on ids.
     SameSteps(Vec<usize>),
 }
 
 impl Reads {
-    /// Whether the predicate reads only single processes or pairs, so the rest can be omitted.
+    /// True if the predicate reads only one process, or one pair of processes, at a time.
     pub fn is_of_processes(&self) -> bool {
         matches!(self, Self::EachProcess | Self::EachPair)
     }
@@ -111,13 +111,12 @@ pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     asked == predicate
 }
 
-/// Allocates a closure in an `Arc`. `function` builds the closure, and receives its future
-/// [`address`].
+/// Builds a closure that knows its own [`address`], by passing that address to `function`.
 pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }
 
-/// Wraps the predicate `|arguments| holds` in an `Arc`. The predicate answers [`ask`] with `reply`.
+/// Builds a predicate in an `Arc`. It evaluates `$holds`, or reports `$reply` if [`ask`] calls it.
 macro_rules! scoped {
     (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
         $crate::ids::scope::with_address(|this| {

@@ -1,11 +1,11 @@
 //! Steps a system that *settles*, which means that its unreliable network becomes synchronous.
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
-//! 2. Some tolerated set of processes may then crash, even if the crash budget is used up.
+//! 2. Processes that may stay down forever can then crash, even if the crash budget is used up.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
-//! 4. From then on, each message to a running process arrives once, in any order. Timers are
-//!    accurate ([`super::time`]), and no guard bounds them. Like timers, retried requests and [new
-//!    work](crate::NewWork) wait for quiescence. There are no other requests, and no faults.
+//! 4. From then on, each message to a running process arrives once, in any order. Timeouts, retries
+//!    and [new requests](crate::NewWork) occur only while no message is in flight. The model's
+//!    bounds no longer disable timers. There are no other requests, and no faults.
 //!
 //! Step 3 omits no behaviour, because a message that would arrive between stabilisation and the
 //! next timeout could equally arrive just before stabilisation.
@@ -20,9 +20,8 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// Whether a settling system has stabilised, or has exceeded the environment's limits on
-    /// crashes. From then on, the search checks no safety properties except
-    /// [`Invariants`](super::invariants::Invariants).
+    /// True if the system uses `settle`, and has stabilised or exceeded its crash limits. From then
+    /// on, only [`Invariants`](super::invariants::Invariants) checks safety.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -31,7 +30,8 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs `search` with stabilisation disabled. This is for searches that cannot decide liveness.
+    /// Runs `search` with stabilisation and its extra crashes disabled, so that runs stay within
+    /// the model's bounds. Use it for searches that cannot decide liveness.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -128,7 +128,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// The action that crashes process `id` and loses no messages, as on a set network.
+    /// The action that crashes process `id` and loses no messages, as under `--network set`.
     pub fn crash(&self, id: ProcessId) -> Action {
         Action::Crash(id, self.tables.intern_list(&[]))
     }

@@ -8,9 +8,8 @@ use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
 use super::{Id, IdSystem, Message, Party, Scratch};
 
-/// The messages to re-examine after a step, because they may have become spent (obsolete). Whether
-/// a message is spent depends only on its sender, its receiver and the view. A step changes at most
-/// one process.
+/// The messages that a step may have made spent (obsolete). Being spent depends only on the states
+/// of the sender, the receiver and the application, and a step changes at most one process.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
@@ -21,12 +20,11 @@ pub(super) enum Touched {
     Outbox(ProcessId),
 }
 
-/// The processes and the view of a state.
+/// The states of the processes, and the application's state.
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
-    /// Examines the messages that `touched` selects, and removes those that are spent or always
-    /// lost.
+    /// Removes the messages in `touched` that are obsolete or that the model always loses.
     #[inline]
     pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
         if !self.tables.forgetting.is_on {
@@ -52,7 +50,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Removes spent and lost messages from an outbox. `receiver` limits this to one link.
+    /// Returns outbox `id` without its obsolete and lost messages (to `receiver` only, if given).
     #[inline(always)]
     fn sweep(
         &self,
@@ -74,8 +72,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Whether the receiver's state satisfies some rule for spent messages. This is necessary for
-    /// `message` to be spent, but not sufficient. Always `false` if the model keeps spent messages.
+    /// Whether the receiver's state allows some rule to discard `message` as obsolete. This is
+    /// necessary for `is_spent`, but not sufficient. Always `false` if discarding is off.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -88,8 +86,8 @@ impl IdSystem<'_> {
             && self.past(message.id, Party::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` is obsolete: some rule's conditions on the sender, the receiver and the
-    /// view all hold.
+    /// Whether `message` is obsolete. True if the states of the sender, the receiver and the
+    /// application all satisfy the same discard rule.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -112,8 +110,8 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Evaluates each spent-message rule's condition on `party`, whose state is `part`. Returns a
-    /// mask with one bit set for each rule whose condition holds.
+    /// Returns a bit mask of the rules for discarding `message` whose condition on `party` holds.
+    /// `part` is the state of `party`.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);
@@ -137,8 +135,7 @@ impl IdSystem<'_> {
 pub(super) struct PastCache(Slots<u64>);
 
 impl PastCache {
-    /// The number of bits left in a slot for the result, a mask of rules. A wider mask is not
-    /// cached.
+    /// The number of bits in a slot that hold the result. A wider result is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
     /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.

@@ -1,5 +1,5 @@
-//! Lays out a state as a slice of `u32`s: the id of the view, two entries of packed [`Counters`],
-//! one id per process, and one id per outbox.
+//! Lays out a state as a slice of `u32`s: the id of the *view* (the application's history of
+//! requests and outputs), two entries of [`Counters`], one id per process, and one id per outbox.
 
 use std::hash::{Hash, Hasher};
 
@@ -9,9 +9,9 @@ use smallvec::SmallVec;
 use super::tables::Tables;
 use super::{Id, IdSystem};
 
-/// The position of the view.
+/// The index at which a state stores the id of its `Application::View`.
 pub const VIEW: usize = 0;
-/// The position of the first process.
+/// The index at which a state's process ids begin.
 const PARTS: usize = 3;
 
 /// An owned state.
@@ -35,14 +35,14 @@ pub fn parts_mut(state: &mut [Id]) -> (&mut [Id], &mut [Id]) {
     state[PARTS..].split_at_mut(processes)
 }
 
-/// Begins a state with `view` and `counters`. The caller appends the processes and the outboxes.
+/// Builds the fixed prefix of a state. The caller appends the processes and the outboxes.
 pub fn without_parts(view: Id, counters: Counters) -> State {
     let mut state = State::from_slice(&[view, 0, 0]);
     counters.write(&mut state);
     state
 }
 
-/// The fields of [`crate::SystemState`] other than the processes, the network and the view.
+/// The environment's part of a [`crate::SystemState`], such as fault counts and the partition.
 #[derive(Clone, Copy, Debug, Default, Hash, PartialEq)]
 pub struct Counters {
     pub crashes: u8,
@@ -101,20 +101,20 @@ impl Counters {
     }
 }
 
-/// One side of a partition as bits.
+/// Encodes `cut`, the processes on one side of a partition, as a bit mask.
 pub fn cut_bits(cut: ProcessSet) -> u16 {
     let bit = |id: ProcessId| 1_u16.checked_shl(id.0.into());
     let bits = cut.iter().map(bit).sum::<Option<u16>>();
     bits.expect("only systems of at most 16 processes have partitions")
 }
 
-/// One side of a partition as a set.
+/// The inverse of `cut_bits`.
 pub fn cut_set(bits: u16) -> ProcessSet {
     let members = (0..16 - bits.leading_zeros() as u16).filter(|id| bits >> id & 1 == 1);
     members.map(ProcessId).collect()
 }
 
-/// The content hashes of a state's processes, outboxes and view, in this order.
+/// The content hashes of a state's processes, outboxes and `Application::View`, in this order.
 pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> {
     let (processes, outboxes) = parts(state);
     let processes = processes.iter().map(|id| tables.process(*id).hash);
@@ -122,8 +122,8 @@ pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> 
     (processes.chain(outboxes)).chain([tables.view(state[VIEW]).hash])
 }
 
-/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does, so the typed form
-/// and the id form of a state have the same fingerprint.
+/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does, so a state has the
+/// same fingerprint as a `SystemState` and as a slice of ids.
 #[inline]
 pub fn hash_parts<H: Hasher>(
     hasher: &mut H,

@@ -1,4 +1,4 @@
-//! Runs the full search on the id engine, with one [`IdStepper`] for each thread.
+//! Searches an `IdModel` without subsumption, using one [`IdStepper`] for each thread.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -17,8 +17,8 @@ use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// Visits every state of a model. `properties` and `fairness` must be prefixes of the subject's
-/// properties and fairness assumptions.
+/// Visits every state of `model`. `properties` and `fairness` must be prefixes of the corresponding
+/// lists in the `Subject` that `model` wraps.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -221,8 +221,8 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// A fast path for the property `Quotient::same_steps`. `true` means that the property holds
-    /// here. `false` is inconclusive, so the caller must then evaluate the property itself.
+    /// Quickly checks that states equivalent to `class.canonical` have the same transitions.
+    /// `false` is inconclusive, so the caller must then evaluate `Quotient::same_steps`.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;

@@ -33,7 +33,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Adds the actions that the environment allows.
+    /// Appends the inputs, timeouts and faults that are enabled within the environment's bounds.
     #[inline]
     pub(super) fn bounded_actions(
         &self,
@@ -53,7 +53,6 @@ impl IdSystem<'_> {
         actions
     }
 
-    /// Adds the requests, the deliveries and the flushes.
     pub(super) fn inputs(&self, state: &[Id], actions: &mut Vec<Action>) {
         self.requests(state, actions);
         self.arrivals(state, actions);
@@ -68,7 +67,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Adds the deliveries and the flushes.
+    /// Appends the enabled message deliveries and disk flushes.
     #[inline]
     pub(super) fn arrivals(&self, state: &[Id], actions: &mut Vec<Action>) {
         let environment = &self.tables.environment;
@@ -150,8 +149,8 @@ impl IdSystem<'_> {
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
-    /// Whether an enabled action leaves the state unchanged. Such a step has no successor, but step
-    /// properties (including promises) are still evaluated on it.
+    /// Whether an enabled action leaves the state unchanged. Such a step has no successor, but all
+    /// step properties are still evaluated on it.
     pub fn stutters(&self, state: &[Id], action: Action) -> bool {
         let mut next = State::from_slice(state);
         !self.apply(state, action, &mut next, &mut Scratch::default())
@@ -224,8 +223,8 @@ impl IdSystem<'_> {
             .any(|(after, before)| after != before)
     }
 
-    /// Whether delivering `message` changes nothing. That is common on a set network, so this runs
-    /// before the state is copied.
+    /// Whether delivering `message` changes nothing. That is common with `NetworkKind::Set`, which
+    /// redelivers messages, so this test runs before the state is copied.
     #[inline]
     fn is_ignored(&self, state: &[Id], message: Message) -> bool {
         self.tables.environment.network == NetworkKind::Set && {
@@ -238,7 +237,6 @@ impl IdSystem<'_> {
         }
     }
 
-    /// An outbox after a list of messages is sent.
     #[inline(always)]
     fn with_sent(&self, outbox: Id, sent: Id) -> Id {
         self.outbox_after(outbox, Derived::Sent, sent, |in_flight| {
@@ -252,7 +250,7 @@ impl IdSystem<'_> {
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// Applies an action to the network, view and counters. Returns the process input, if any.
+    /// Applies an action to everything but the processes. Returns the input for a process, if any.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -307,7 +305,6 @@ impl IdSystem<'_> {
         action.input()
     }
 
-    /// Steps a process, adds its messages to its outbox, and applies its outputs to the view.
     #[inline(always)]
     fn step_process(&self, state: &mut [Id], id: ProcessId, input: Input, scratch: &mut Scratch) {
         let (processes, outboxes) = parts_mut(state);
@@ -341,17 +338,17 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Removes the oldest messages of overfull links under `FullLinks::PushOut`. Call `forget`
-    /// first, so that obsolete messages do not displace live ones.
+    /// Drops the oldest messages of overfull links under `FullLinks::PushOut`. First remove
+    /// obsolete messages with `forget`, so that they do not displace live ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Normally only the links from `actor` can overflow. If spent messages are kept, check
-        // every link: spent messages have a separate capacity, and the step may have made messages
-        // spent on any link.
+        // Normally only the links from `actor` can overflow. With `keeps_spent`, obsolete messages
+        // stay in flight and have a separate capacity. A step can make messages obsolete on any
+        // link, so every link must then be checked.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,
@@ -364,7 +361,6 @@ impl IdSystem<'_> {
         }
     }
 
-    /// An outbox without the messages that do not fit their links.
     fn pushed_out(&self, state: &[Id], outbox: Id, scratch: &mut Scratch) -> Id {
         let (tables, outbox) = (self.tables, self.outbox(outbox));
         let (link_max, keeps_spent) = (tables.environment.link_max, tables.forgetting.keeps_spent);
@@ -385,7 +381,6 @@ impl IdSystem<'_> {
     }
 }
 
-/// Ends the partition, if there is one.
 fn heal(state: &mut [Id], scratch: &mut Scratch) {
     if Counters::read(state).cut != 0 {
         Counters::update(state, |counters| counters.cut = 0);

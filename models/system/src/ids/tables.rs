@@ -1,4 +1,5 @@
-//! Stores the data and the cached transitions of each interned process, view, message and outbox.
+//! Stores each interned process state, message, outbox and *view* (the application's history of
+//! requests and outputs), with its cached transitions.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -19,20 +20,20 @@ use crate::environment::{Environment, NetworkKind};
 /// Encodes `None` where a `Row` stores an optional id.
 const NONE: Id = Id::MAX;
 
-/// The type-erased data of a system. The tables are freed with the system.
+/// A system's settings and interned values, independent of the protocol's types.
 pub struct Tables {
     pub environment: Environment,
     pub process_count: usize,
     pub forgetting: Forgetting,
     /// Whether crashes count against the budget. If not, a process may restart any number of times.
     pub counts_crashes: bool,
-    /// [`crate::System::liveness_begins_at_stabilisation`].
+    /// Whether every leads-to trigger is declared to be false before stabilisation.
     pub triggers_are_stable: bool,
-    /// Whether only the first process campaigns: see [`Environment::has_one_campaigner`].
+    /// Whether only the first process may start elections.
     pub has_one_campaigner: bool,
-    /// Whether some step has broken a promise: see [`crate::promises`].
+    /// Whether some step has failed one of the per-step assertions in [`crate::promises`].
     pub has_broken_promise: AtomicBool,
-    /// Set by [`crate::settle`].
+    /// The partial synchrony settings, if [`crate::settle`] was called.
     pub settles: Option<Settles>,
     pub symmetry: Option<Symmetry>,
     pub numbers: NumberTables,
@@ -49,25 +50,24 @@ pub struct Settles {
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
-    /// The [stage](ViewRecord::stage) at which the `NewWork` client has all its responses, or 0 if
-    /// there is no such client.
+    /// The final value of [`ViewRecord::stage`], or 0 if there is no `NewWork` client.
     pub last_stage: u8,
-    /// Whether the search for safety should merge states.
+    /// Whether the safety search defaults to `Mode::Merging`, which over-approximates.
     pub prefers_merging: bool,
-    /// Whether stabilisation is temporarily disabled, along with the extra crashes that precede it.
+    /// Temporarily disables `Action::Stabilise`, and the extra crashes that `tolerated` allows.
     pub is_paused: AtomicBool,
 }
 
-/// Which messages are removed from states.
+/// The settings for removing messages that are always lost or are *spent* (obsolete).
 #[derive(Clone, Copy)]
 pub struct Forgetting {
-    /// [`crate::Application::forgets`].
+    /// Whether lost and obsolete messages are removed from states.
     pub is_on: bool,
-    /// [`crate::Application::spent_rules`].
+    /// The number of rules by which the application declares messages obsolete.
     pub rules: usize,
-    /// [`crate::Application::SPENDS_BY_VIEW`].
+    /// Whether any of the `rules` reads the application's history (`Application::View`).
     pub by_view: bool,
-    /// Whether spent messages stay in flight: see [`crate::System::whole`].
+    /// Whether obsolete messages stay in flight. Set by [`crate::System::whole`].
     pub keeps_spent: bool,
 }
 
@@ -80,13 +80,13 @@ pub struct ProcessRecord {
     /// Whether the process is up and needs no flush before its next input.
     pub takes_input: bool,
     pub has_pending: bool,
-    /// Whether the disk, with the pending records applied, equals `Protocol::durable` of the state.
+    /// Whether flushing the pending writes would make the disk equal to `Protocol::durable`.
     pub reads_back: bool,
     /// The timers that are set.
     pub timers: Box<[Timer]>,
     /// The [`Outcome`] of each [`Input`].
     pub steps: Row<3, 8>,
-    /// The kind of each timer. Only accurate timers need it.
+    /// The kind of each entry of `timers`. Needed only when timeouts are accurate.
     pub timer_kinds: OnceLock<Box<[TimerKind]>>,
     pub derived: Row<1, 4>,
 }
@@ -95,19 +95,18 @@ pub struct ProcessRecord {
 #[derive(Clone, Copy)]
 pub struct Timer {
     pub id: Id,
-    /// [`crate::Application::permits`].
+    /// Whether [`crate::Application::permits`] lets the timer fire.
     pub is_permitted: bool,
-    /// [`crate::Application::may_withhold`].
+    /// Whether `Application::withholds` might block the timer, depending on the global state.
     pub may_be_withheld: bool,
 }
 
-/// A view of the application.
+/// One value of `Application::View`, the history of requests and outputs.
 pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// The progress of the [`NewWork`](crate::NewWork) client: requests submitted plus responses
-    /// received.
+    /// The number of requests plus responses of the [`NewWork`](crate::NewWork) client so far.
     pub stage: u8,
     pub derived: Row<1, 4>,
 }
@@ -116,7 +115,7 @@ pub struct ViewRecord {
 pub struct MessageRecord {
     pub hash: u128,
     pub message: Message,
-    /// [`crate::Application::is_lost`].
+    /// Whether the application declares that the network always loses this message.
     pub is_lost: bool,
     pub derived: Row<1, 4>,
 }
@@ -130,7 +129,7 @@ pub struct OutboxRecord {
     pub in_flight: SmallVec<[Message; 4]>,
     /// Whether a link has more messages than the environment allows.
     pub is_overfull: bool,
-    /// Whether `Application::is_lost` is true of any message in this outbox.
+    /// Whether any message in this outbox has `MessageRecord::is_lost` set.
     pub has_lost: bool,
     pub derived: Row<1, 8>,
 }
@@ -174,7 +173,7 @@ impl Outcome {
 }
 
 impl ProcessRecord {
-    /// `pending` is the number of pending records, or `None` if the process is down.
+    /// `pending` is the number of unflushed disk records, or `None` if the process is down.
     pub fn new(
         (hash, id): (u128, ProcessId),
         pending: Option<usize>,
@@ -214,7 +213,7 @@ impl ViewRecord {
         }
     }
 
-    /// The cached changes of this view, each with the resulting view.
+    /// The transitions computed so far, as `(request or outputs, id of the next ViewRecord)`.
     pub fn known_steps(&self) -> Vec<(News, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
@@ -308,7 +307,7 @@ impl Tables {
         all
     }
 
-    /// All views so far, in the order of their content hashes.
+    /// The ids of all entries of `views`, sorted by content hash.
     pub fn all_views(&self) -> Vec<Id> {
         let mut all: Vec<Id> = (0..self.views.count() as Id).collect();
         all.sort_unstable_by_key(|id| self.view(*id).hash);
@@ -357,7 +356,7 @@ impl IdSystem<'_> {
         })
     }
 
-    /// An outbox without the oldest copy of a message.
+    /// Removes the oldest copy of `message` from `outbox`, and returns the new outbox's id.
     #[inline]
     pub fn without(&self, outbox: Id, message: Message) -> Id {
         self.outbox_after(outbox, Derived::Removed, message.id, |in_flight| {
@@ -365,8 +364,7 @@ impl IdSystem<'_> {
         })
     }
 
-    /// Lists every combination of messages that `outbox` may lose when its sender crashes. Each
-    /// entry is the id of a list.
+    /// The sets of messages that `outbox` may lose if its sender crashes, as `Tables::list` ids.
     pub fn crash_losses(&self, outbox: Id) -> &[Id] {
         let outbox = self.outbox(outbox);
         self.tables
@@ -396,7 +394,7 @@ impl IdSystem<'_> {
         }))
     }
 
-    /// A view after a request or outputs.
+    /// Adds a request or outputs to the application's history `view`, and returns the new id.
     #[inline]
     pub fn view_after(&self, view: Id, news: News) -> Id {
         let (kind, argument) = match news {
@@ -407,7 +405,7 @@ impl IdSystem<'_> {
         row.derive(kind, argument, || self.code.view_after(view, news))
     }
 
-    /// Adds a message to those in flight: see [`link::send`].
+    /// Adds `message` to `in_flight`. Returns `false` instead if it would exceed `copies_max`.
     pub fn send(&self, in_flight: &mut Vec<Message>, message: Id) -> bool {
         let message = self.tables.message(message).message;
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);

@@ -50,12 +50,12 @@ use super::tables::{ProcessRecord, Timer};
 use super::{Action, Id, IdSystem, Scratch};
 use crate::environment::{Campaigns, Timers};
 
-/// A timer that is set.
+/// A running timer.
 #[derive(Clone, Copy)]
 struct SetTimer {
-    /// The state of the timer's owner.
+    /// The id of `owner`'s local state.
     process: Id,
-    /// The timer's index among the timers of that state.
+    /// The timer's index in `ProcessRecord::timers`.
     index: u16,
     owner: ProcessId,
     timer: Timer,
@@ -121,8 +121,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits each running timer that `Application::permits` allows. That bound is ignored once the
-    /// system has settled. Skips the processes that cannot accept input.
+    /// Visits each running timer that `Application::permits` allows, or every running timer once
+    /// `has_settled` is true. Skips the processes that cannot accept input.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -176,8 +176,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether the system is idle: `actions` has no flush, and none of its deliveries changes the
-    /// state.
+    /// True if `actions` has no disk flush and no delivery that changes the state.
     fn is_quiescent(&self, state: &[Id], actions: &[Action], scratch: &mut Scratch) -> bool {
         if matches!(actions.last(), Some(Action::Flush(_))) {
             return false;
@@ -232,8 +231,7 @@ impl IdSystem<'_> {
         !is_restarted
     }
 
-    /// Records `id` as the last process to campaign, if `timer` starts an election. This is tracked
-    /// only while processes take turns.
+    /// Records that `id` has had its turn under `Campaigns::InTurn`, if `timer` starts an election.
     #[inline]
     pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
         if self.has_accurate_timers(Counters::read(state).stable)
@@ -253,7 +251,6 @@ impl IdSystem<'_> {
     }
 }
 
-/// The timers that are set at a process.
 #[inline]
 fn set_timers(process: Id, record: &ProcessRecord) -> impl Iterator<Item = SetTimer> {
     (0..)

@@ -16,14 +16,14 @@ use crate::processes::{Action, Envelope, Event, Knowledge, Process};
 ///
 /// Properties are stated over the application's view, a history that survives process crashes.
 pub trait Application<P: Protocol> {
-    /// The history of requests and outputs. Prefer a canonical form: if a repeated output leaves
-    /// the view unchanged, there are fewer states.
+    /// The history of requests and outputs. To keep the state space small, make equivalent
+    /// histories compare equal, for example by ignoring repeated outputs.
     type View: Clone + Debug + Eq + Hash;
 
-    /// The view at the beginning.
+    /// The history at the start of a run.
     fn initial(&self) -> Self::View;
 
-    /// The views that a run may begin with. The default is `initial` alone.
+    /// The histories that a run may start with. By default, `initial()` is the only one.
     fn initials(&self) -> Vec<Self::View> {
         vec![self.initial()]
     }
@@ -36,7 +36,7 @@ pub trait Application<P: Protocol> {
     /// Adds the enabled requests, each with its receiver, in a deterministic order.
     fn requests(&self, view: &Self::View, requests: &mut Vec<(ProcessId, P::Request)>);
 
-    /// The view after a request is submitted, or `None` if the view is unchanged.
+    /// Returns `view` updated with a submitted request, or `None` if nothing changes.
     fn submitted(
         &self,
         view: &Self::View,
@@ -44,11 +44,11 @@ pub trait Application<P: Protocol> {
         request: &P::Request,
     ) -> Option<Self::View>;
 
-    /// The view after a process releases an output, or `None` if the view is unchanged.
+    /// Returns `view` updated with an output of `process`, or `None` if nothing changes.
     fn told(&self, view: &Self::View, process: ProcessId, output: &P::Output)
     -> Option<Self::View>;
 
-    /// The facts that the Explorer shows for a running process, usually the paper's variables.
+    /// The variables that the Explorer shows for a running process, usually named as in the paper.
     fn facts(&self, _protocol: &P, _process: &Process<P>, knows: &P::State) -> Vec<Fact> {
         vec![Fact::new("", Value::of(knows))]
     }
@@ -59,13 +59,13 @@ pub trait Application<P: Protocol> {
         None
     }
 
-    /// Additional facts to show for a crashed process, such as the log on its disk.
+    /// Additional variables to show for a crashed process, such as the log on its disk.
     fn facts_on_disk(&self, _durable: &P::Durable) -> Vec<Fact> {
         Vec::new()
     }
 
-    /// Whether a request gets in the way of others, as an abort does. The Explorer's Play button
-    /// avoids such requests unless it injects faults.
+    /// Whether a request, such as an abort, disrupts other requests. The Explorer's Play button
+    /// avoids such requests unless fault injection is on.
     fn is_disruptive(&self, _view: &Self::View, _to: ProcessId, _request: &P::Request) -> bool {
         false
     }
@@ -76,17 +76,16 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether a process's step from `before` to `after` exercises `feature`. This is called for
-    /// each [declared](quorate_checker::entry::Family::FEATURES) feature, unless the declaration
-    /// names a predicate for `recognises`.
+    /// Whether a process's step from `before` to `after` exercises `feature`. If the feature's
+    /// [declaration](quorate_checker::entry::Family::FEATURES) names a predicate, the checker calls
+    /// `recognises` instead.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
         false
     }
 
-    /// Whether a step satisfies the named predicate. A [feature
-    /// declaration](quorate_checker::entry::Family::FEATURES) gives that name after `=>`. The
-    /// predicates `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing` are built
-    /// in.
+    /// Whether a step satisfies `predicate`, a name that follows `=>` in a [feature
+    /// declaration](quorate_checker::entry::Family::FEATURES). The built-in predicates are `crash`,
+    /// `recovery`, `lost-write`, `loss`, `partition` and `healing`.
     fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
     where
         P: 'static,
@@ -94,8 +93,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether [lost](Application::is_lost) and [spent](crate::System::is_spent) messages are
-    /// removed from states.
+    /// Whether to discard [lost](Self::is_lost) and [obsolete](crate::System::is_spent) messages.
     fn forgets(&self) -> bool {
         false
     }
@@ -105,10 +103,9 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// The number of rules for spent messages, at most 64. Rules are numbered from 0. A message is
-    /// spent if a rule's conditions hold [on its sender](Application::is_past_for_sender),
-    /// [on its receiver](Application::is_past_for_receiver) and
-    /// [on the view](Application::is_past_for_view).
+    /// The number of rules that identify *spent* (obsolete) messages, at most 64. Rules are
+    /// numbered from 0. A message is spent if `is_past_for_sender`, `is_past_for_receiver` and
+    /// `is_past_for_view` are all true for the same rule.
     ///
     /// Neither a spent message nor the replies to it may ever change a process, even after a crash.
     /// This is [checked](crate::System::check_forgetting) at the end of a search.
@@ -116,8 +113,8 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Whether the sender meets the condition of `rule` for treating this message as spent
-    /// (obsolete). Once true for a sent message, the result must stay true.
+    /// Whether `rule` considers the message obsolete, judging only by the sender's state. Once true
+    /// for a sent message, the result must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -127,8 +124,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether the receiver meets the condition of `rule` for treating this message as spent
-    /// (obsolete). Once true for a sent message, the result must stay true.
+    /// Like `is_past_for_sender`, but judges by the receiver's state. Once true, it must stay true.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -138,11 +134,10 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether any rule for spent messages uses `is_past_for_view`.
+    /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Whether the view meets the condition of `rule` for treating this message as spent
-    /// (obsolete). Once true, the result must stay true.
+    /// Like `is_past_for_sender`, but judges by the history `view`. Once true, it must stay true.
     ///
     /// This is useful if processes forget old requests. Only the view then shows whether a request
     /// can be submitted again.
@@ -165,16 +160,16 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
-    /// Whether properties may depend on the absence of such a message: see
-    /// [`scoped::recorded`](crate::scoped::recorded). Subsumption compares only states that have
-    /// the same recorded messages.
+    /// Selects the messages that [`scoped::recorded`](crate::scoped::recorded) properties read.
+    /// Those properties may test for a message's absence, so one state subsumes another only if
+    /// both have the same selected messages.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }
 
-    /// Controls which states a merging search combines. Two states are merged only if their
-    /// messages have the same set of keys. A good key hashes whatever the message reveals about the
-    /// run so far.
+    /// Controls which states are merged when the search over-approximates the state space. Two
+    /// states are merged only if their messages have the same set of keys. A good key hashes
+    /// whatever the message reveals about the run so far.
     ///
     /// Any choice is sound. Too few distinct keys cause spurious violations, and too many leave
     /// more states to search.
@@ -182,9 +177,9 @@ pub trait Application<P: Protocol> {
         None
     }
 
-    /// A number that tends to grow as a process runs. Subsumption expands the states with the least
-    /// progress first. Any measure is sound, but a poor one can make the search ten times slower.
-    /// The default is the size of the process's disk.
+    /// A number that tends to grow as a process runs; by default, the size of its disk. The
+    /// subsumption search expands the states with the least progress first. Any measure is sound,
+    /// but a poor one can make the search ten times slower.
     fn progress(&self, process: Knowledge<'_, P>) -> u32 {
         size(process.durable)
     }
@@ -195,7 +190,7 @@ pub trait Application<P: Protocol> {
     }
 
     /// Whether [`Application::withholds`] can be true for this timer and process state. If not, the
-    /// search skips that call, which saves building a typed state.
+    /// search skips that call, and avoids building a `SystemState` for it.
     fn may_withhold(&self, _process: ProcessId, _knows: &P::State, _timer: &P::Timer) -> bool {
         true
     }

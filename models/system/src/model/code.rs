@@ -1,4 +1,4 @@
-//! Calls the typed protocol and application when a look-up in the tables misses.
+//! Implements `Code`, which runs the protocol or the application when a result is not cached yet.
 
 use std::cmp::Ordering;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -59,9 +59,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // Stop recording outputs in the view once the `NewWork` client has started. The
-                // exception is an application that retries requests, because its retries depend on
-                // the view.
+                // The view (the application's history) stops recording outputs once the
+                // post-stabilisation client `new_work` has begun. If the application retries
+                // requests, recording continues, because the retries depend on the view.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {

@@ -1,9 +1,9 @@
 //! Arranges the events of a run for a [sequence diagram](quorate_checker::sequence).
 //!
-//! Time runs downwards in *beats*. A beat holds everything that one process does at one moment. A
-//! step may have several beats, and a message always arrives in a later beat than it was sent in.
-//! An arrow starts where the message entered the network (for a held-back message, at the flush
-//! that released it). The arrow ends where the message arrived or was lost.
+//! Time runs downwards in rows, called *beats*. A beat holds what one process does at one moment. A
+//! step may have several beats, and a message never arrives in the beat in which it was sent. An
+//! arrow starts where the message entered the network, which may be at a later disk flush. The
+//! arrow ends where the message arrived or was lost.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -28,7 +28,7 @@ const WIDTH: u16 = 900;
 /// The events of a run.
 #[derive_where(Clone, Debug)]
 pub struct Recording<P: Protocol + 'static> {
-    /// The events when processes start.
+    /// The events of the processes' start-up, before the first step.
     pub start: Vec<Event<P>>,
     /// The steps.
     pub steps: Vec<RecordedStep<P>>,
@@ -47,8 +47,7 @@ pub struct RecordedStep<P: Protocol + 'static> {
     pub events: Vec<Event<P>>,
     /// The messages in flight afterwards.
     pub in_flight: Vec<Envelope<P::Message>>,
-    /// The messages that were dropped as soon as they were sent, because the model always loses
-    /// them.
+    /// The messages that the model dropped as soon as they were sent (`Application::is_lost`).
     pub lost: Vec<Envelope<P::Message>>,
 }
 
@@ -107,7 +106,7 @@ struct StepText {
     lost: Vec<Envelope<Text>>,
 }
 
-/// Formats the values behind a system's ids.
+/// Looks up interned values by id, and formats them as text.
 trait Wording {
     fn action(&self, action: ids::Action) -> ActionText;
     fn message(&self, message: Id) -> Envelope<Text>;
@@ -116,8 +115,8 @@ trait Wording {
 }
 
 impl Script {
-    /// Formats `run` as text. If `begins_late` is set, the run begins mid-execution, so the
-    /// messages already in flight replace the start-up events.
+    /// Formats `run` as text. Set `begins_late` if the run does not begin at start-up. The diagram
+    /// then opens by sending the messages that are already in flight.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -382,7 +381,7 @@ impl<'a> Story<'a> {
                     self.line(id, LineKind::Durable, record.to_string())
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
-                // A set network ignores a duplicate, but the diagram should still show the resend.
+                // A `Set` network keeps one copy of a message, but the diagram shows each resend.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {
@@ -398,8 +397,8 @@ impl<'a> Story<'a> {
                     self.line(envelope.from, LineKind::Lost, text);
                 }
                 EventText::PushedOut(envelope) => {
-                    // `PushedOut` means a full link if links are bounded, and otherwise a loss at
-                    // stabilisation.
+                    // The message was lost because its link was full, or because stabilisation
+                    // emptied the network. Only a bounded link can be full.
                     let why = if self.environment.link_max > 0 {
                         " (link full)"
                     } else {
@@ -443,7 +442,6 @@ impl<'a> Story<'a> {
         &self.short[id.index()]
     }
 
-    /// A label with the message and its receiver.
     fn on_the_way(&self, envelope: &Envelope<Text>) -> String {
         format!("{} ⇢ {}", envelope.message, self.name(envelope.to))
     }
@@ -479,8 +477,7 @@ impl<'a> Story<'a> {
             self.sendings.push(again);
         }
         if is_set && matches!(end, End::Lost(_)) {
-            // Remove the other unfinished sends of this message. A set network holds a single copy,
-            // so they are all lost together.
+            // A `Set` network keeps one copy of a message, so its other pending sends are lost too.
             self.sendings.retain(|sending| !open(sending));
         }
     }

@@ -20,8 +20,8 @@ use crate::ids::interned::content_hash;
 use crate::processes::Action;
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// A message that stays deliverable is eventually delivered. Each message is a fairness class
-    /// on a set or bag network, and each link is a class on a FIFO network.
+    /// A message that stays deliverable is eventually delivered. Fairness applies per message on an
+    /// unordered network, and per link on a FIFO network.
     pub fn deliveries() -> Fairness<Self> {
         Fairness::weak(
             "delivery of each message, on FIFO on each link",
@@ -78,8 +78,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The fairness assumptions for a quotient: messages arrive, timers fire and records become
-    /// durable. If `recoveries` is set, processes also recover.
+    /// The fairness assumptions for a `Quotient` model: messages arrive, timers fire and writes
+    /// become durable. If `recoveries` is set, processes also recover.
     ///
     /// Timers need strong fairness. Accurate timers fire only in quiescent states, so a process
     /// that keeps sending disables the timers of other processes again and again.
@@ -117,8 +117,7 @@ pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     }
 }
 
-/// Derives the id of a fairness class from a content hash, so the id is independent of the search
-/// order.
+/// Hashes the contents, so that the id of a fairness class is independent of the search order.
 fn number<T: Hash>(of: &T) -> u64 {
     content_hash(of) as u64
 }

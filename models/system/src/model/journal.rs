@@ -11,7 +11,7 @@ use crate::ids::{self, Id};
 use crate::processes::text::{Narrator, Notation, PendingText, ProcessText, StateText};
 use crate::processes::{Action, Event, Process};
 
-/// Describes an effect that is waiting for a write to become durable.
+/// Describes a send, an output or a durability report that is waiting for a disk write.
 pub(crate) fn release<P: Protocol + 'static>(
     release: &Release<P>,
     name: &dyn Fn(ProcessId) -> String,
@@ -107,7 +107,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.describe_ids(&self.ids_of_run(run, |state| state))
     }
 
-    /// Converts `run` to ids. `of_system` extracts the system's state from a state of `M`.
+    /// Interns a run's states and actions. `of_system` extracts the `SystemState` from `M::State`.
     pub(crate) fn ids_of_run<M: Model<Action = Action<P>>>(
         &self,
         run: &Run<M>,
@@ -146,7 +146,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         )
     }
 
-    /// The events of a step, and the state after it, as text.
+    /// Describes a step's `events`, followed by the resulting state `next`.
     pub fn describe(&self, events: &[Event<P>], next: &SystemState<P, A>) -> String {
         match events.is_empty() {
             true => self.beliefs(next),
@@ -159,7 +159,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.narrator().event(&event.text(Notation(A::shown)))
     }
 
-    /// Describes a state: the processes, the messages in flight and the application's view.
+    /// Describes a state: the processes, the messages in flight and the application's history.
     pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {

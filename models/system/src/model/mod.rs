@@ -1,4 +1,4 @@
-//! [`System`]: the typed model of processes, their environment and an application.
+//! [`System`] models a protocol's processes, their environment and a client application.
 
 use std::fmt::{self, Debug};
 
@@ -101,14 +101,14 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) permuting: Option<Permuting<P, A>>,
     /// Set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
-    /// Set by [`Self::bound_unstable_campaigns`] or its counterpart in `renumbering`.
+    /// Limits the elections before stabilisation.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
     /// Set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
-    /// See [`Settling::retrying`].
+    /// Selects the requests that the application keeps resubmitting.
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
-    /// See [`Settling::serving`].
+    /// A client that appears after stabilisation.
     pub(crate) new_work: Option<NewWork<P>>,
     /// Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
@@ -119,7 +119,7 @@ type Guard<P, A> = Box<dyn Fn(&System<P, A>, &[Id], ProcessId) -> bool + Send + 
 type MoreRequests<P, V> =
     Box<dyn Fn(&V, &mut Vec<(ProcessId, <P as Protocol>::Request)>) + Send + Sync>;
 
-/// The function by which a quotient finds canonical forms.
+/// Maps a state to the representative of its equivalence class.
 pub(crate) type CanonicalForm<P, A> = fn(&System<P, A>, &SystemState<P, A>) -> SystemState<P, A>;
 
 /// The functions for symmetry reduction. They are stored as pointers, so that `System` itself needs
@@ -188,9 +188,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that every *leads to* trigger is false before stabilisation. If all liveness
-    /// properties are of that kind, the search then stores only the transitions after
-    /// stabilisation. The search reports a panic if it finds a trigger that is true earlier.
+    /// Declares that, in every property "P leads to Q", P is false before stabilisation. If all
+    /// liveness properties are leads-to properties, the search stores only the transitions after
+    /// stabilisation. The search reports a panic if P is true earlier.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
@@ -211,7 +211,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }));
     }
 
-    /// Changes the requests that the application may make in each view. Call it before a search.
+    /// Lets `change` edit the requests enabled in each application state. Call it before a search.
     pub fn map_requests(
         &mut self,
         change: impl Fn(&A::View, &mut Vec<(ProcessId, P::Request)>) + Send + Sync + 'static,
@@ -276,7 +276,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             .is_cut(self.environment().one_way, from, to)
     }
 
-    /// Whether each running process's disk, with its pending records, matches `Protocol::durable`.
+    /// Whether `Protocol::durable` of each running process equals its disk after a flush.
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
@@ -287,7 +287,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().is_held_up(&self.ids_of(state))
     }
 
-    /// Whether timers are accurate now.
+    /// Whether timers follow `Timers::Accurate` in `state`, as they always do after stabilisation.
     pub fn has_accurate_timers(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().has_accurate_timers(state.stable)
     }

@@ -10,7 +10,7 @@ type Recognises<P> = fn(ProcessId, &<P as Protocol>::Output) -> bool;
 
 const REQUESTS_MAX: usize = 100;
 
-/// A client that makes one request after another once a system has [settled](super::settle).
+/// A client that makes one request after another once the network has [stabilised](super::settle).
 ///
 /// Without a new request, a system that can no longer serve requests would look healthy. The
 /// client acts only while no message is in flight. It may put off its first request for any finite
@@ -26,9 +26,9 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// Creates a client with no requests yet. `property` names the liveness property that every
-    /// request gets a response. If `asks_again` is true of an output, the client retries its
-    /// current request.
+    /// Creates a client with no requests yet. `property` is the name to report for "every request
+    /// eventually gets a response". The client retries its current request after any output for
+    /// which `asks_again` returns true.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -53,7 +53,7 @@ impl<P: Protocol> NewWork<P> {
         self
     }
 
-    /// The stage after the last response.
+    /// The client's progress once every request has a response.
     pub(crate) fn last(&self) -> Stage {
         Stage(2 * self.calls.len() as u8)
     }
@@ -86,8 +86,8 @@ impl<P: Protocol> NewWork<P> {
 
 /// The client's progress: the number of requests submitted plus the number of responses received.
 ///
-/// It is stored in the view's metadata, because a new field in `SystemState` would break the public
-/// API.
+/// It is stored in the metadata of `SystemState::view`, because a new field in `SystemState` would
+/// break the public API.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

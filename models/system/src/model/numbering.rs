@@ -29,7 +29,7 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// Applies a renaming to a message.
     fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message;
 
-    /// The renaming that makes a state canonical, given the state's sorted `numbers`.
+    /// The renaming that makes a state canonical, given the state's sorted ballots or terms.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
     /// A renaming that yields an equivalent, non-canonical state.

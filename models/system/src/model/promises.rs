@@ -24,12 +24,12 @@ use crate::processes::{Action, Event, InternedProcess, Process};
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
 type Cause<P> = (InternedProcess<P>, Happening<P>);
-/// Checks a whole step of a process, which may call the protocol any number of times.
+/// A predicate on one transition of a process, which may span any number of `Protocol::step` calls.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
-/// Adds the property that `holds` accepts every call of `Protocol::step`, even one that changes no
-/// state. Two kinds of call are not covered: the initial start-up of each process, and deliveries
-/// of messages that the model has removed as spent (obsolete).
+/// Adds a *promise*: a property that `holds` is true for every call of `Protocol::step`, even one
+/// that changes no state. Two kinds of call are not covered: the initial start-up of each process,
+/// and deliveries of messages that the model has removed as obsolete.
 ///
 /// # Panics
 ///
@@ -50,12 +50,12 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// An optional check of whole steps, with the index of its bit in the masks of `broken`.
+    /// The predicate from `audit_steps`, preceded by its bit position in the masks of `broken`.
     audit: Option<(usize, Audit<P>)>,
-    /// Maps a step to the bit mask of the promises that it breaks.
+    /// Maps a process state and an input to a bit mask of the entries of `all` that they violate.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// Whether steps are taken outside the cached tables, as in an `ActorSystem`. Checking a
-    /// promise must then re-run the step through the tables.
+    /// True if the search bypasses the transition cache, as in an `ActorSystem`. Each step must
+    /// then be repeated through the cache, because the assertions are evaluated only there.
     pub misses_steps: bool,
 }
 
@@ -64,7 +64,7 @@ impl<P: Protocol + 'static> Promises<P> {
         self.broken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes a step of a process, and records the promises that it breaks.
+    /// Runs a step of a process by calling `take`, and records any failed assertions in `broken`.
     pub fn watch(
         &self,
         tables: &Tables,
@@ -93,8 +93,7 @@ impl<P: Protocol + 'static> Promises<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Builds the property that `holds` accepts every step of a process. Call this at most once per
-    /// system.
+    /// Builds a property that `holds` is true for every process step. Call at most once per system.
     pub(crate) fn audit_steps(&mut self, name: &'static str, holds: Audit<P>) -> Property<Self> {
         self.promises.audit = Some((self.promises.all.len(), holds));
         self.add_promise(name, Box::new(|_| true))

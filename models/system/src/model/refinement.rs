@@ -2,7 +2,7 @@
 //!
 //! An [`Abstraction`] maps the events of a step to abstract actions, and the evaluator performs
 //! them. The abstract state is a part of the system's state, so every path to a state is checked.
-//! It is stored beside the application's view, which keeps the system's type unchanged.
+//! It is stored beside the application's observer state, so the system's type is unchanged.
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Property};
@@ -28,10 +28,10 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// Whether an event may cause abstract actions.
     fn observes(&self, event: &Event<P>) -> bool;
 
-    /// Performs the actions for a request of the application. By default there are none.
+    /// Performs the abstract actions for a submitted request. By default there are none.
     fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
 
-    /// Performs the actions for an observed event. `later` holds the step's remaining events.
+    /// Performs the abstract actions for an observed event. `later` holds the step's later events.
     fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
 
     /// Describes how a process disagrees with the abstract state, or returns `None` if it agrees.
@@ -80,7 +80,8 @@ impl AbstractState<'_> {
         (self.evaluator.perform(&mut state, action, arguments)).is_ok()
     }
 
-    /// See [`Evaluator::perform`]. A false guard violates [`REFINES`], and later calls do nothing.
+    /// Performs an abstract action, as [`Evaluator::perform`] does. If the action is not enabled,
+    /// [`REFINES`] is violated and later calls do nothing.
     pub fn perform(&mut self, action: &'static str, arguments: &[Element]) {
         let History { state, violation } = &mut self.history;
         if violation.is_some() {
@@ -100,8 +101,8 @@ impl AbstractState<'_> {
 
 /// Adds the property [`REFINES`] to a system that has not been searched yet.
 ///
-/// The result cannot be used with symmetry, a quotient or an [`ActorSystem`](crate::ActorSystem),
-/// because they would lose the abstract state.
+/// Do not combine the result with symmetry reduction, a `Quotient` or an
+/// [`ActorSystem`](crate::ActorSystem), because they would lose the abstract state.
 ///
 /// # Panics
 ///
@@ -124,8 +125,7 @@ pub fn refine<P: Protocol + 'static, A: Application<P> + 'static>(
     (checked.properties).push(Property::holds(REFINES, condition));
 }
 
-/// Wraps an `Abstraction` with the methods that `System` uses to advance and check the abstract
-/// state.
+/// Advances and checks the abstract state on behalf of a `System`.
 pub(crate) struct Refinement<P: Protocol>(Box<dyn Abstraction<P>>);
 
 impl<P: Protocol> Refinement<P> {

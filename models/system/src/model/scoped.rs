@@ -1,8 +1,8 @@
-//! Properties that read only some parts of a state.
+//! *Scoped* properties, which declare the parts of a state that they read (their *scope*).
 //!
 //! A search evaluates an ordinary property on every state, but a scoped property only once for each
-//! distinct argument. Millions of states share a few thousand processes and views. The predicate
-//! must depend on its arguments alone.
+//! distinct argument. Millions of states share a few thousand process and application states. The
+//! predicate must depend on its arguments alone.
 //!
 //! Scoped properties are compatible with subsumption, which skips states that have fewer messages.
 //! They can detect that a message is absent only if `Application::is_recorded` selects it.
@@ -59,7 +59,7 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// A condition on the application's view.
+/// A condition on the application's state, `A::View`.
 pub fn views<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View),
@@ -79,7 +79,7 @@ pub fn processes<P: Protocol + 'static, A: Application<P> + 'static>(
     })
 }
 
-/// A condition on each process together with the view.
+/// A condition on each process together with the application's state.
 pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &A::View),
@@ -151,8 +151,8 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on the view and on all [recorded](Application::is_recorded) messages in flight.
-/// Subsumption stays sound even if `holds` tests for the absence of such a message.
+/// A condition on the application's state and the [recorded](Application::is_recorded) messages in
+/// flight. Subsumption stays sound even if `holds` tests for the absence of such a message.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
@@ -191,8 +191,9 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// Requires that the running processes eventually always satisfy `holds`. If a system that
-/// [settles](crate::settle) has only such goals, the search omits the view and crashed processes.
+/// Requires that the running processes eventually always satisfy `holds`. If all liveness goals of
+/// a system that [stabilises](crate::settle) have this form, the search omits the states of the
+/// application and of crashed processes.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -215,14 +216,14 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 
 /// Declares that a property's state predicates do not read the network. Reading it then panics.
 ///
-/// The declaration covers liveness properties and their bounds, but not step properties or scoped
-/// conditions.
+/// The declaration also covers liveness predicates and `Property::bound`. It does not affect step
+/// properties or the conditions that this module builds.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // The scope of `holds` is queried lazily, because the query needs a state.
+        // Find out lazily which parts of a state `holds` reads, because `ask` needs a state.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()
@@ -317,7 +318,6 @@ pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     map_functions(property, on_state, on_case, on_step)
 }
 
-/// Marks a known scope as reading the canonical form.
 fn of_canonical(reply: Reply) -> Reply {
     match reply {
         Reply::Scoped(scope) if scope != Scope::UNKNOWN => Reply::Scoped(Scope {

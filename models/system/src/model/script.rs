@@ -11,8 +11,8 @@ use super::Application;
 pub(crate) type TimerGuard<P> =
     Arc<dyn Fn(ProcessId, &<P as Protocol>::State, &<P as Protocol>::Timer) -> bool + Send + Sync>;
 
-/// The application of a [`ProtocolCheck`](crate::ProtocolCheck). It submits each of its requests
-/// once, in any order and at any time.
+/// The client workload of a [`ProtocolCheck`](crate::ProtocolCheck). It submits each request once,
+/// in any order and at any time.
 #[derive_where(Clone, Debug, Default)]
 pub struct Script<P: Protocol> {
     pub(crate) requests: Vec<(ProcessId, P::Request)>,
@@ -29,7 +29,7 @@ pub struct Script<P: Protocol> {
 pub struct Observed<P: Protocol> {
     /// The submitted requests, each with the process that received it, sorted.
     pub submitted: Vec<(ProcessId, P::Request)>,
-    /// The outputs, each with the process that released it.
+    /// The outputs, each with the process that emitted it.
     pub outputs: BTreeSet<(ProcessId, P::Output)>,
 }
 

@@ -68,8 +68,8 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Makes the automatic search merge states. This helps if the application defines [merge
-    /// keys](Application::merge_key).
+    /// Makes the default search merge states that differ only in their messages. This helps if the
+    /// application defines [merge keys](Application::merge_key).
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -104,16 +104,17 @@ impl Environment {
 
 /// Lets a system stabilise at any moment, and checks liveness only on the runs that stabilise.
 ///
-/// After stabilisation there are no faults, no duplicates and only the requests of [`Settling`].
-/// Timers are accurate, and [`Application::permits`] and [`Application::withholds`] no longer bound
-/// them. This call replaces the fairness assumptions.
+/// After stabilisation, no faults or duplicate messages occur, and [`Settling`] determines the
+/// requests. Timers fire only while no message is in flight, and ignore [`Application::permits`]
+/// and [`Application::withholds`]. This call replaces the fairness assumptions.
 ///
-/// Safety is judged before stabilisation, as without this call. The search for liveness also
-/// evaluates the invariants of [`processes`](crate::scoped::processes) and
-/// [`pairs`](crate::scoped::pairs) after stabilisation, on the running processes.
+/// Safety is checked as usual before stabilisation. After it, the liveness search checks the
+/// running processes against the invariants built with [`processes`](crate::scoped::processes) or
+/// [`pairs`](crate::scoped::pairs).
 ///
-/// The search finds every state of the processes by subsumption, and follows the synchronous runs
-/// from each. It works with [`orbits`](crate::orbits), as `docs/evidence/reductions.md` explains.
+/// A subsumption search finds every reachable combination of process states. The synchronous runs
+/// from each are then explored. [Symmetry reduction](crate::orbits) remains sound: see
+/// `docs/evidence/reductions.md`.
 ///
 /// # Panics
 ///
@@ -193,11 +194,9 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Adapts a property to a system that settles.
-///
-/// A safety property is checked only before stabilisation, and within the environment's limits on
-/// crashes. Invariants on single processes or pairs also cover the running processes after
-/// stabilisation. A liveness property just loses its `bound`.
+/// Restricts a safety property to the states before stabilisation and within the crash limits.
+/// Invariants on single processes or pairs also cover the running processes after stabilisation.
+/// For a liveness property, only clears `Property::bound`.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -214,8 +213,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Query the scope with a real initial state, because an unscoped predicate ignores the
-        // query and evaluates that state.
+        // Ask the predicate which parts of a state it reads. Pass a real state, because a predicate
+        // that does not declare those parts simply runs on it.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

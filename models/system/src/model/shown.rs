@@ -19,7 +19,7 @@ use crate::ids::state::{Counters, cut_bits};
 use crate::processes::text::{ActionText, LinkText, Narrator, Notation, PendingText, Text};
 use crate::processes::{Action, Envelope};
 
-/// A [`System`], or a model that wraps one, such as a quotient.
+/// A [`System`], or a wrapper around one, such as its symmetry-reduced model.
 pub trait OfSystem:
     Model<State: Debug, Action = Action<<Self as OfSystem>::Protocol>> + Sized
 {
@@ -64,7 +64,7 @@ where
     }
 }
 
-/// Shows the processes of a [`System`].
+/// Displays the processes of a [`System`] in the Explorer.
 #[derive(Clone, Copy, Debug)]
 pub struct Processes;
 
@@ -248,7 +248,6 @@ fn add_surroundings(
     }
 }
 
-/// The panel of a process that is down.
 fn down(name: &str, disk: Value, facts: Vec<Fact>) -> Panel {
     let (mut panel, on_disk) = (Panel::new(name), Fact::new("on disk", disk));
     panel.belief = format!("down, {on_disk}");
@@ -260,7 +259,6 @@ fn down(name: &str, disk: Value, facts: Vec<Fact>) -> Panel {
     panel
 }
 
-/// The panel of a process that is up.
 fn up(name: &str, facts: Vec<Fact>, pending: Vec<PendingText>) -> Panel {
     let mut panel = Panel::new(name);
     panel.belief = facts.iter().join(", ");

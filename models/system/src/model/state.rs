@@ -15,11 +15,11 @@ use crate::processes::process::InternedProcess;
 use crate::processes::text::Notation;
 use crate::processes::{Network, Process, text};
 
-/// A handle to an interned view.
+/// A handle to an interned `Application::View`, the history of requests and outputs.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The metadata of an interned view: its id, the abstract state (if refinement is checked), and the
-/// progress of the [`NewWork`](super::NewWork) client.
+/// The metadata of an `InternedView`: its id, the abstract state (if refinement is checked), and
+/// the progress of [`NewWork`](super::NewWork), the client that runs after stabilisation.
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
@@ -35,11 +35,11 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub processes: SmallVec<[InternedProcess<P>; 8]>,
     /// The messages in flight.
     pub network: Network<P::Message>,
-    /// The application's view.
+    /// The application's history of requests and outputs.
     pub view: InternedView<P, A>,
     /// Crashes so far.
     pub crashes: u8,
-    /// Drops so far.
+    /// The number of messages dropped so far.
     pub drops: u8,
     /// Partitions so far.
     pub partitions: u8,
@@ -48,7 +48,7 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The process that campaigned last. Tracked only with accurate timers and `Campaigns::InTurn`.
+    /// The last election candidate. Tracked only with accurate timers and `Campaigns::InTurn`.
     pub campaigned: Option<ProcessId>,
 }
 

@@ -102,13 +102,13 @@ pub(crate) struct Stores<P: Protocol + 'static> {
     pub processes: Store<Process<P>, Identity>,
     pub network: NetworkStores<P::Message>,
     pub timers: Store<P::Timer>,
-    /// The owner of each entry is the process that receives the request.
+    /// Each request is stored with the process that receives it.
     pub requests: Store<P::Request>,
-    /// The owner of each entry is the process that releases the outputs.
+    /// Each step's outputs are stored with the process that emits them.
     pub outputs: Store<Reported<P>>,
 }
 
-/// The results of a process's step that can change the view.
+/// The results of a process's step that can change the application's observer state (`View`).
 #[derive_where(Eq, Hash, PartialEq)]
 pub(crate) struct Reported<P: Protocol> {
     pub outputs: Vec<P::Output>,
@@ -120,7 +120,7 @@ pub(crate) struct Reported<P: Protocol> {
 #[derive_where(Default)]
 pub(crate) struct NetworkStores<M: 'static> {
     pub envelopes: Store<Envelope<M>>,
-    /// The lists of messages that crashes lose.
+    /// Each entry lists the messages that are lost in one crash.
     losses: Store<Vec<Interned<Envelope<M>>>>,
     /// The typed outboxes, which are built on demand.
     outboxes: boxcar::Vec<InternedOutbox<M>>,
@@ -314,8 +314,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns `view` together with its abstract state and the progress of the `NewWork` client.
-    /// Both are mixed into the hash, so equal views get different ids if either differs.
+    /// Interns the observer state `view` with `history` (the refinement check's abstract state) and
+    /// `stage` (the `NewWork` client's progress). The id depends on all three.
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),

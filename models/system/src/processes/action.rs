@@ -23,12 +23,12 @@ pub enum Action<P: Protocol + 'static> {
     Crash(ProcessId, Envelopes<P::Message>),
     /// A process restarts from its disk.
     Recover(ProcessId),
-    /// The network separates this set from the other processes, which include process 0. In a
-    /// [one-way](crate::Environment::one_way) partition, the set is whichever side cannot receive.
+    /// The network partitions. The field is the side without process 0. In a
+    /// [one-way](crate::Environment::one_way) partition, it is the side that cannot receive.
     Partition(ProcessSet),
     /// The partition heals.
     Heal,
-    /// Faults come to an end, and timers become accurate.
+    /// The global stabilisation time (GST): faults stop, and timers no longer fire prematurely.
     Stabilise,
 }
 

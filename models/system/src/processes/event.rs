@@ -29,7 +29,7 @@ pub enum Event<P: Protocol> {
     Stabilised,
 }
 
-/// An optional list of [`Event`]s. See also [`System::explain`](crate::System::explain).
+/// Records [`Event`]s, unless switched off. See also [`System::explain`](crate::System::explain).
 #[derive_where(Debug)]
 pub struct Journal<P: Protocol>(Option<Vec<Event<P>>>);
 

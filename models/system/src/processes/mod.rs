@@ -1,4 +1,4 @@
-//! The typed parts of a system that depend only on the protocol: processes, messages and steps.
+//! Processes, messages and steps. These types depend on the protocol, but not on the application.
 
 mod action;
 mod event;

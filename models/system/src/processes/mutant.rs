@@ -165,9 +165,10 @@ impl<P: Protocol> Protocol for Mutated<P> {
 /// A bug to inject.
 #[derive_where(Clone, Copy)]
 pub enum Bug<R: Copy, P: Protocol> {
-    /// A rule is overridden. The string is the name of its method.
+    /// A decision of the protocol is wrong. Holds the overridden method's name and the faulty
+    /// rules.
     Rule(&'static str, R),
-    /// Effects are weakened or reordered.
+    /// A step's effects, such as sends and disk writes, are altered or reordered.
     Effects(RewriteEffects<P>),
     /// Recovery loses or alters durable state.
     Recovered(RewriteRecovered<P>),

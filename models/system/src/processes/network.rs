@@ -70,7 +70,7 @@ impl<M: Debug> Debug for Network<M> {
 }
 
 impl<M> Network<M> {
-    /// A placeholder that unwinds when read, for functions that must not depend on the network.
+    /// A placeholder for functions that must not read the network. Reading it unwinds the stack.
     pub(crate) fn hidden() -> Self {
         let outboxes = SmallVec::new();
         Self { outboxes }
@@ -117,7 +117,7 @@ pub struct Outbox<M: 'static> {
 /// A handle to an interned outbox.
 pub type InternedOutbox<M> = Interned<Outbox<M>, Identity>;
 
-/// Messages, in order.
+/// An interned list of messages.
 pub type Envelopes<M> = Interned<Vec<Interned<Envelope<M>>>>;
 
 impl<M: Data> Handle for Interned<Envelope<M>> {

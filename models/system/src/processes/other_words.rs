@@ -2,8 +2,8 @@
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 
-/// Copies a queue of pending records and the effects that wait for them. The callbacks `record`,
-/// `message` and `output` rename each item, and share `words` as their context.
+/// Copies a queue of unflushed disk writes and the effects that wait for them. The callbacks
+/// renumber the ballots or terms in each item. `words` is their shared state.
 pub fn hold_back_in_other_words<P: Protocol, W>(
     hold_back: &HoldBack<P>,
     words: &mut W,
@@ -29,8 +29,8 @@ pub fn hold_back_in_other_words<P: Protocol, W>(
     }))
 }
 
-/// Rebuilds the queue of pending records and the effects that wait for them. `pending` must list
-/// the oldest record first.
+/// Builds a queue of unflushed disk writes and the effects that wait for them. `pending` must list
+/// the oldest write first.
 pub fn hold_back_of<P: Protocol>(pending: impl IntoIterator<Item = Pending<P>>) -> HoldBack<P> {
     let mut hold_back = HoldBack::new();
     let mut released = Vec::new();

@@ -62,7 +62,7 @@ pub enum Happening<P: Protocol + 'static> {
     Crash,
 }
 
-/// One call of [`Protocol::step`]. Its effects include those that wait for the disk.
+/// One call of [`Protocol::step`]. `effects` includes effects that are deferred until a disk flush.
 #[derive_where(Debug)]
 #[non_exhaustive]
 pub struct ProtocolStep<'a, P: Protocol> {
@@ -140,7 +140,7 @@ impl<P: Protocol> Process<P> {
         driver.map_or(0, |driver| driver.hold_back.len())
     }
 
-    /// Whether the disk, with the pending records applied, equals `Protocol::durable` of the state.
+    /// Whether flushing the pending records would make the disk equal to `protocol.durable(state)`.
     pub(crate) fn reads_back(&self, protocol: &P) -> bool {
         let Some(driver) = &self.driver else {
             return true;
@@ -184,9 +184,8 @@ impl<P: Protocol> Process<P> {
     }
 }
 
-/// The surroundings of a process that takes a step: its disk, and the events so far.
 struct Surroundings<'a, P: Protocol> {
-    /// The observer, and the state before the next call of the protocol.
+    /// The callback, and the state that its next call receives as `ProtocolStep::before`.
     observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,
@@ -293,8 +292,8 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
 
     /// Keeps duplicates out of `queue`, which holds the effects that wait for a flush.
     ///
-    /// An output is rejected if an equal one is waiting. On a set network, so is a message. On
-    /// other networks, a message is rejected only if `copies_max` copies wait for the same flush.
+    /// An output is rejected if an equal one is queued. `NetworkKind::Set` treats messages the same
+    /// way. Other networks reject a message only if `copies_max` copies wait for the same flush.
     /// Copies from an earlier flush do not count, because they may be delivered in between.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
@@ -331,9 +330,8 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The volatile state and the disk of a process, as seen by the rules for spent (obsolete)
-/// messages. Those rules must not depend on pending records or the effects that wait for them, so
-/// both are omitted.
+/// The volatile state and the disk of a process, which determine whether a message is obsolete.
+/// That decision must not depend on unflushed records or their deferred effects.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.

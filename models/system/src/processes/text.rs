@@ -22,7 +22,7 @@ pub(crate) struct Notation(pub fn(&dyn Any) -> Option<Box<dyn Debug>>);
 impl Notation {
     pub const PLAIN: Self = Self(|_| None);
 
-    /// Applies `format` to the displayed form of a value.
+    /// Applies `format` to the application's replacement for `value`, or else to `value` itself.
     pub fn with<T>(self, value: &(impl Any + Debug), format: fn(&&dyn Debug) -> T) -> T {
         let shown = (self.0)(value);
         format(&shown.as_deref().unwrap_or(value))
@@ -234,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // An unbounded link is never full, so this message was lost at stabilisation.
+                    // 0 means unbounded, so the link was not full. Stabilisation caused the loss.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }
@@ -281,7 +281,7 @@ impl Narrator<'_> {
         text
     }
 
-    /// The state of the environment: the faults so far, a partition, whether it has stabilised.
+    /// Describes the fault counts, the current partition, and whether the system has stabilised.
     pub fn surroundings(&self, counters: Counters) -> Vec<(&'static str, String)> {
         let environment = self.environment;
         let budgets = [

@@ -1,9 +1,9 @@
-//! Removes spent messages from states. These are obsolete messages that can no longer have an
-//! effect.
+//! Removes *spent* messages from states: obsolete messages that can no longer have an effect.
 //!
-//! A message is *spent* if it meets all three conditions of an [`Application`] rule: on its sender,
-//! its receiver and the view ([`System::is_spent`]). The *reduced model* removes spent messages at
-//! once. The *whole model* keeps them in flight, where they displace no live message (`link_max`).
+//! An [`Application`] rule has three conditions: on the sender, the receiver and the *view* (the
+//! history of requests and outputs). A message is spent if all three hold ([`System::is_spent`]).
+//! The *reduced model* removes spent messages at once. The *whole model* keeps them in flight,
+//! where they displace no live message (`link_max`).
 //!
 //! * **Claim:** both models have the same states and steps, apart from spent messages (in flight or
 //!   held back) and their deliveries and drops. They also become quiescent in the same states, as
@@ -69,36 +69,36 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that count as spent (obsolete) in some combination of visited states.
+    /// The number of messages that a rule declares obsolete in some combination of visited states.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
-    /// How many times a spent message was delivered.
+    /// How many times the check delivered an obsolete message.
     pub deliveries: usize,
     /// The first violation that was found, if there is any.
     pub violation: Option<Violation<P>>,
 }
 
-/// A message that a rule wrongly treats as spent.
+/// A message that the application wrongly declares spent (obsolete).
 #[derive_where(Clone, Debug)]
 pub struct Violation<P: Protocol + 'static> {
     /// The message.
     pub message: Envelope<P::Message>,
-    /// Why it is not spent.
+    /// Why the message cannot safely be discarded.
     pub fault: Fault<P>,
 }
 
-/// The reason why a message must not be treated as spent.
+/// The reason why a message that is declared spent (obsolete) cannot safely be discarded.
 #[derive_where(Clone, Debug)]
 pub enum Fault<P: Protocol + 'static> {
-    /// The message stops being spent after a step of its sender or receiver.
+    /// The message is no longer obsolete after a step of its sender or receiver.
     Revived {
         /// The process before the step.
         before: Process<P>,
         /// The process after the step.
         after: Process<P>,
     },
-    /// The message stops being spent after a request or an output changes the view.
+    /// The message is no longer obsolete after a request or an output changes `Application::View`.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
@@ -107,11 +107,11 @@ pub enum Fault<P: Protocol + 'static> {
         /// Descriptions of the effects and the state change that the delivery would cause.
         consequences: Vec<String>,
     },
-    /// The receiver sends a reply that is not spent.
+    /// The receiver sends a reply that is not itself obsolete.
     Answered {
         /// The receiver.
         receiver: Process<P>,
-        /// The reply that is not spent.
+        /// The reply.
         answer: Envelope<P::Message>,
     },
     /// The message starts an endless chain of replies.
@@ -194,7 +194,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         (self.on_ids()).is_spent(&self.ids_of(state), message, &mut Scratch::default())
     }
 
-    /// Converts the system to the *whole model*, in which spent messages stay in flight.
+    /// Turns this reduction off, so that spent (obsolete) messages stay in flight.
     pub fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self
@@ -250,8 +250,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             && sent.iter().all(|envelope| is_spent(next, envelope))
     }
 
-    /// Checks that spent messages have no effect, by running the protocol on each of them. Call
-    /// this only after an exhaustive search of this system.
+    /// Checks that spent (obsolete) messages have no effect, by running the protocol on each of
+    /// them. Call this only after an exhaustive search of this system.
     pub fn check_forgetting(&self) -> Asked<P> {
         let inquired = self.on_ids().check_forgetting();
         Asked {

@@ -1,7 +1,7 @@
 //! Reports the soundness of each reduction as a property.
 //!
-//! [`System::check_forgetting`] checks the removal of spent messages after an exhaustive search.
-//! If that check fails, the checker searches the unreduced model for a counterexample.
+//! One reduction removes obsolete (*spent*) messages. [`System::check_forgetting`] checks it after
+//! an exhaustive search. On failure, the checker searches the unreduced model for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -19,7 +19,7 @@ use crate::ids::tables::Tables;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 
-/// The name of the property that removing spent messages is sound.
+/// The name of the property that removing spent (obsolete) messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
 /// The name of the property that each step of a process commutes with permutations.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
@@ -31,16 +31,16 @@ pub trait Forgetful: Model + Sized {
     /// The protocol that its processes run.
     type Protocol: Protocol + 'static;
 
-    /// Whether any message counts as spent.
+    /// Whether the model has any rule for removing spent (obsolete) messages.
     fn forgets_spent(&self) -> bool;
 
-    /// Checks that spent messages have no effect. Call this only after an exhaustive search.
+    /// Checks that the removed messages have no effect. Call this only after an exhaustive search.
     fn check_forgetting(&self) -> Asked<Self::Protocol>;
 
-    /// The unreduced model, which keeps spent messages.
+    /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
-    /// Builds a property for the unreduced model: spent messages stay spent, and have no effect.
+    /// Builds a property for the unreduced model: obsolete messages stay so, and have no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The names of its processes, by id.
@@ -106,12 +106,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
     }
 }
 
-/// The result of checking that spent messages have no effect.
+/// The result of checking that the messages removed as obsolete have no effect.
 #[derive_where(Debug; M, M::State, M::Action)]
 pub struct Finding<M: Model> {
     /// Whether the property holds, or `None` if it is undecided.
     pub holds: Option<bool>,
-    /// Whether the check was vacuous, because no message was ever spent.
+    /// Whether the check was vacuous, because no message ever became obsolete.
     pub is_vacuous: bool,
     /// The violation, in sentences; empty if there is none.
     pub violation: Vec<String>,
@@ -152,9 +152,9 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// Runs the check of spent messages, provided that the search was exhaustive. `ask` performs the
-/// check, and returns the number of spent messages and a description of any violation. `show` then
-/// searches the unreduced model for a counterexample.
+/// Checks that removing obsolete messages was sound, if the search was exhaustive. `ask` performs
+/// the check, and returns the number of obsolete messages and a description of any violation. After
+/// a violation, `show` searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
     ask: impl FnOnce() -> (usize, Option<Vec<String>>),
@@ -204,7 +204,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
     };
     let verdict = exploration.verdicts.pop();
     let witness = verdict.and_then(|verdict| verdict.witness);
-    // If a spent message makes the protocol panic, the run to the panic is the counterexample.
+    // If an obsolete message makes the protocol panic, the run to the panic is the counterexample.
     let panic = exploration.panic.and_then(|panic| panic.run);
     witness.or(panic).ok_or(why)
 }

@@ -1,10 +1,10 @@
 //! Builds quotients, which equate states that differ only in their ballots or terms.
 //!
 //! * **Claim:** states with the same canonical form have the same futures, so one of them suffices.
-//! * **Condition:** such states have steps to the same classes, with the same fairness classes. The
-//!   properties must not distinguish the states either.
-//! * **Checked:** the property `same_steps` compares the steps during the search, for 1 class in 8.
-//!   It does not compare the values of the model's other properties.
+//! * **Condition:** such states have equivalent successors, by actions of the same fairness
+//!   classes. They also agree on every property.
+//! * **Checked:** the property `same_steps` compares the steps during the search, for 1 equivalence
+//!   class in 8. It does not compare the values of the model's other properties.
 
 use std::collections::BTreeSet;
 use std::hash::Hash;
@@ -33,9 +33,8 @@ pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     Quotient::new(system, canonical)
 }
 
-/// Bounds the elections before stabilisation. An election timer may then fire only if `allows`
-/// accepts the sorted list of the state's ballots or terms. Elections after stabilisation have no
-/// bound.
+/// Limits elections before stabilisation: an election timer may fire only if `allows` accepts the
+/// sorted list of the state's ballots or terms. Elections after stabilisation are unlimited.
 ///
 /// `allows` must give the same result for all equivalent states. [`same_steps`] checks this.
 ///
@@ -121,7 +120,7 @@ pub struct Renumbering<N> {
 }
 
 impl<N: Hash> Renumbering<N> {
-    /// Wraps `numbers`, which defines the map.
+    /// Creates a renumbering. `System::renumbered` passes `numbers` to its callbacks.
     pub fn new(numbers: N) -> Self {
         let hash = content_hash(&numbers);
         Self { numbers, hash }
@@ -175,8 +174,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.message_id(Envelope { from, to, message })
     }
 
-    /// The ballots or terms in a process. The result of `list` is cached by process, so all calls
-    /// on one system must pass the same function.
+    /// The ballots or terms that `list` finds in `process`. The result is cached per process state,
+    /// so all calls on one system must pass the same `list`.
     pub fn numbers_in_process(
         &self,
         process: InternedProcess<P>,
@@ -186,7 +185,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         recall_numbers(memo, self.id_of_process(process), || list(&process))
     }
 
-    /// The ballots or terms in a message. The result of `list` is cached by message.
+    /// The ballots or terms that `list` finds in a message. The result is cached per message.
     pub fn numbers_in_message(
         &self,
         envelope: Interned<Envelope<P::Message>>,

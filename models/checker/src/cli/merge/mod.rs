@@ -67,8 +67,8 @@ impl Merged {
         let searches = rounds.sorted_by_key(|(round, _)| *round);
         let mut searches = searches.map(|(_, search)| search).collect_vec();
         let outcome = if header.work == Work::MutantWalks {
-            // Drop the results after the first shard that found the mutant or panicked, because an
-            // unsharded run would have stopped there.
+            // Drop the results after the first shard that detected the injected bug or panicked,
+            // because an unsharded run would have stopped there.
             let is_undecided = |search: &Search| search.outcome == Outcome::NotExhausted;
             searches = (searches.into_iter().take_while_inclusive(is_undecided)).collect();
             searches.last().map(|search| search.outcome)

@@ -19,7 +19,7 @@ pub struct ShardReport {
     pub searches: Vec<Search>,
 }
 
-/// The result of an instance, a mutant or a range of seeds.
+/// The result of checking one instance or mutant, or of simulating one range of seeds.
 pub struct Search {
     /// The JSON as the shard printed it.
     pub line: String,
@@ -92,8 +92,7 @@ fn shards(name: &str, input: &mut dyn BufRead) -> Result<Vec<ShardReport>, Strin
 }
 
 impl Search {
-    /// Parses one result line. `outcome` is a placeholder until `ended` reads the real outcome from
-    /// the shard's last line.
+    /// Parses one result line. `outcome` is a placeholder until `ShardReport::ended` sets it.
     fn parse(line: &str) -> serde_json::Result<Self> {
         Ok(Self {
             report: serde_json::from_str(line)?,

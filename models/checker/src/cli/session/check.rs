@@ -1,4 +1,4 @@
-//! The command `check`, and the default run.
+//! Implements `check` and the default run, which checks every model.
 
 use std::io::{IsTerminal, stderr};
 use std::ops::ControlFlow;
@@ -225,8 +225,8 @@ impl Session<'_> {
             true => 1,
             false => self.threads.min(count).clamp(1, LANES_MAX),
         };
-        // Log a line per instance, except when several models are checked on a terminal. There,
-        // each model's summary replaces the lines of the instances that pass.
+        // When several models are checked on a terminal, log only the instances that do not pass.
+        // Each model's summary covers the others.
         let has_one_model = instances.iter().map(|it| it.entry.name()).all_equal();
         let logs_all = self.is_verbose || has_one_model || !stderr().is_terminal();
         let check = |index: usize| {
@@ -247,8 +247,7 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // With `--deep`, the state limit applies only to the generated combinations of
-                // features, which `Cells::check` runs.
+                // With `--deep`, the state limit applies only to generated instances (see `Cells`).
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);

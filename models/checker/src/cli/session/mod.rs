@@ -30,8 +30,7 @@ pub struct Session<'a> {
     caches_properties: bool,
     fails_fast: bool,
     is_verbose: bool,
-    /// The index and the progress samples of the first undecided instance. They are used to print
-    /// advice at the end.
+    /// The index and progress history of the first undecided instance, for the final advice.
     undecided: OnceLock<(usize, Vec<Progress>)>,
 }
 

@@ -122,8 +122,8 @@ impl Writer<'_> {
         let mut traces = Vec::new();
         for (number, property) in (1..).zip(&report.properties) {
             let name = format!("{name}.{number}");
-            // Do not replay the counterexample of a reduction check, because it is a run of the
-            // unreduced model.
+            // A counterexample to a reduction's soundness is a run of the unreduced model, so it is
+            // not replayed here.
             let address = (property.address.as_deref()).filter(|_| property.kind != "reduction");
             traces.push(self.trace(&selection, address, &name, &file)?);
         }

@@ -13,7 +13,7 @@ use crate::families::request::Report;
 use crate::properties::Strength;
 use crate::reports::report::{MutantReport, Outcome, PropertyReport};
 
-/// The files of a counterexample.
+/// The file names of a counterexample's HTML page and its Informal Trace Format export.
 pub struct Trace {
     pub page: String,
     pub itf: String,
@@ -31,7 +31,7 @@ pub struct ModelPages<'a> {
     pub reports: &'a [Report],
     /// One row for each item of `reports`.
     pub instances: Vec<InstanceRow>,
-    /// The file and the title of each tour.
+    /// The file name and the title of each guided tour.
     pub tours: Vec<(String, &'static str)>,
     pub mutants: Vec<(MutantReport, Option<Trace>)>,
 }
@@ -88,7 +88,7 @@ fn totals<'a>(reports: impl Iterator<Item = &'a Report> + Clone) -> String {
     )
 }
 
-/// The front page. Headline properties appear only if all default instances were checked.
+/// The front page. It lists the key properties only if `is_whole`: every default instance was run.
 pub fn summary(models: &[ModelPages<'_>], outcome: Outcome, is_whole: bool) -> String {
     let all = totals(models.iter().flat_map(|model| model.reports));
     let mut body = vec![
@@ -126,7 +126,6 @@ impl ModelPages<'_> {
         (tours.map(|(file, title)| link(&format!("{prefix}{file}"), title))).collect()
     }
 
-    /// The model's part of the summary.
     fn section(&self, is_whole: bool) -> Html {
         let url = |file: &str| format!("{}/{file}", self.folder);
         let instances = || self.reports.iter().zip(&self.instances);

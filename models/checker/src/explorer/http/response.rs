@@ -10,7 +10,7 @@ use ureq::http::StatusCode;
 pub struct Response {
     pub status: u16,
     content_type: &'static str,
-    /// A further header field.
+    /// An extra HTTP header, as `(name, value)`.
     field: Option<(&'static str, String)>,
     body: Vec<u8>,
 }

@@ -15,8 +15,8 @@ pub const WIDTH: u16 = 760;
 
 pub(super) struct Narrated(pub Arc<Exhibit>);
 
-/// Formats `state` with a heading for each panel and a line for each value. Returns `None` if the
-/// state has fewer than two panels.
+/// Formats `state` as text, with a section for each of its UI panels (such as one per process).
+/// Returns `None` if the state has fewer than two panels.
 pub fn in_words(exhibit: &Exhibit, state: &ErasedState) -> Option<String> {
     let panels = Some(exhibit.typed.panels(state)).filter(|panels| panels.len() > 1)?;
     let mut parts = panels.iter().map(|panel| {

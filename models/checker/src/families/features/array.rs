@@ -30,11 +30,11 @@ pub struct Row {
 #[derive(Clone, Default)]
 pub struct Array {
     pub rows: Vec<Row>,
-    /// The combinations whose features occur in one run only with larger bounds than the base
-    /// instance has. Each entry records the smallest size that suffices.
+    /// The combinations that need larger bounds than the base instance before a single run can use
+    /// all their features. Each entry's `size` selects the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations whose features never occur in one run. An exhaustive search at each size
-    /// proved this.
+    /// The combinations whose features never all occur in the same run. Exhaustive searches proved
+    /// this for each instance size.
     pub apart: Vec<Combination>,
     /// The combinations for which the search hit its limit before any run used all the features.
     pub not_found: Vec<Combination>,
@@ -92,8 +92,8 @@ impl Array {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// Returns `combination` with the largest size that any subset of its features needs. Returns
-    /// `None` if it includes features that the generator never saw in the same run.
+    /// Sets `combination.size` to the largest instance size that any subset of its features needs.
+    /// Returns `None` if the combination includes features that were never seen in the same run.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

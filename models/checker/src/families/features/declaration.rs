@@ -18,7 +18,7 @@ type Flags = BTreeMap<&'static str, Vec<&'static str>>;
 pub struct Item {
     pub name: &'static str,
     flags: Flags,
-    /// The tests on steps that detect whether a run uses this item.
+    /// The step predicates that detect whether a run uses this feature or fault.
     signs: Vec<Sign>,
 }
 
@@ -36,15 +36,15 @@ impl Item {
 pub struct Declaration {
     pub features: Vec<Item>,
     pub faults: Vec<Item>,
-    /// The sets of bounds that are larger than the base instance's, in increasing order.
+    /// The instance sizes above the base size, in increasing order.
     pub sizes: Vec<Item>,
     /// The names of the non-generated instances that `--deep` also checks.
     pub deep_instances: Vec<&'static str>,
-    /// The search algorithm of each non-generated instance that does not use the full search.
+    /// The search algorithms of non-generated instances, by name. The default is the full search.
     pub searches: Vec<(&'static str, Search)>,
     /// The search algorithm of the generated instances. `None` means the full search.
     pub generated_search: Option<Search>,
-    /// The state limit for one instance of the default run.
+    /// The state limit for one generated instance, without `--deep`.
     pub instance_states_max: usize,
     /// The state budget for one column of the coverage matrix (one fault, with either safety or
     /// liveness). Once the budget is spent, the generator adds only required instances.
@@ -186,7 +186,7 @@ impl Declaration {
     ///
     /// # Errors
     ///
-    /// If a `never` rule applies, or two features disagree on a flag.
+    /// If a `never` line forbids the combination, or if two features disagree on a flag.
     pub fn flags(
         &self,
         combination: Combination,

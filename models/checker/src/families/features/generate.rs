@@ -25,7 +25,7 @@ const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 /// An instance may exceed the state limit by this factor to cover a required combination.
 const REQUIRED_FACTOR: usize = 3;
 
-/// The number of oversized candidates that `Column::smallest` tolerates. It gives up at the next.
+/// `Column::smallest` gives up once more than this many candidates have exceeded the state limit.
 const TOO_LARGE_MAX: usize = 1;
 
 /// Adds instances to the covering array of `matrix`, and returns the result. Existing instances
@@ -78,8 +78,8 @@ pub fn generate(
     Ok(array)
 }
 
-/// Whether the combination `cell` must be checked by default. Single features are required with
-/// every fault. Pairs of features are required only for safety, and without a fault.
+/// True if a default instance must cover `cell`. Each single feature must be covered with every
+/// fault. Each pair of features must be covered only for safety, without a fault.
 pub fn is_required(cell: Combination) -> bool {
     cell.features().count() == 1 || cell.fault.is_none() && !cell.is_live
 }
@@ -206,9 +206,8 @@ impl Column<'_> {
         }
     }
 
-    /// Returns the smallest instance that covers the combination `cell`, and its state count. If a
-    /// required combination is unsuitable by itself, this tries adding one more feature, such as a
-    /// third process.
+    /// Returns the smallest instance that covers `cell`, and its state count. If `cell` is required
+    /// but gives `Trial::Unsuitable`, this tries adding one feature, such as a third process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR

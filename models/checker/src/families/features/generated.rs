@@ -1,4 +1,4 @@
-//! Builds and checks the instance of a combination of features.
+//! Generates a model instance from a combination of features, and checks that instance.
 
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ pub(crate) struct Generated {
 }
 
 impl Generated {
-    /// Builds the unnamed instance of `combination`, with symmetry reduction if that is sound.
+    /// Builds an unnamed instance from `combination`. Uses symmetry reduction if that is sound.
     ///
     /// # Errors
     ///
@@ -42,8 +42,7 @@ impl Generated {
         Self::built(declaration, combination, |flags| entry.model_with(flags))
     }
 
-    /// Like [`Generated::new`], but calls `build` on the instance's flags instead of building the
-    /// model.
+    /// Like [`Generated::new`], but returns `build(flags)` in place of the model.
     fn built<T>(
         declaration: &Declaration,
         combination: Combination,
@@ -61,7 +60,7 @@ impl Generated {
             };
             Ok((generated, model))
         };
-        // Try symmetry reduction only for safety, because it would skip the liveness properties.
+        // Symmetry reduction skips liveness properties, so avoid it if `is_live` requests them.
         match declaration.has_symmetry() && !combination.is_live {
             true => with(true).or_else(|_: UsageError| with(false)),
             false => with(false),
@@ -137,7 +136,7 @@ impl Generated {
         claims
     }
 
-    /// Whether the combination includes liveness, but `model` guarantees no liveness property.
+    /// True if this instance should check liveness, but no liveness property is expected to hold.
     pub(super) fn lacks_liveness(&self, model: &dyn AnyModel) -> bool {
         self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
     }

@@ -75,9 +75,8 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Returns the name of the first default instance that covers the combination `cell`. An
-    /// instance that checks liveness also counts for safety, unless the model adds assumptions
-    /// (`liveness` flags) to such instances.
+    /// Returns the name of the first default instance that covers `cell`. A liveness instance also
+    /// covers the matching safety cell, unless the model's `liveness` flags add assumptions.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {

@@ -1,8 +1,8 @@
 //! Instances that are generated from a model's features and faults.
 //!
-//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has a cell for
-//! each pair of features with each fault, and an `Array` lists the instances that cover cells in
-//! the default run. `docs/evidence/combinations.md` describes the method, and `Family::FEATURES`
+//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has a cell for each
+//! pair of features with each fault. An `Array` (a covering array) lists the default instances that
+//! cover these cells. `docs/evidence/combinations.md` describes the method, and `Family::FEATURES`
 //! documents the syntax.
 
 use super::entry::Entry;

@@ -33,7 +33,7 @@ pub struct Actors<M: Model> {
 }
 
 impl<M: Checkable> Actors<M> {
-    /// Creates the `Actors` of a model that was recognised only by its type names.
+    /// Use this if the `ActorModel`'s type parameters are unknown. It relies on `Debug` output.
     pub fn untyped() -> Self {
         Self {
             state: Arc::new(|state| state),

@@ -1,4 +1,4 @@
-//! Provides fairness, cards and sequence diagrams for Stateright's `ActorModel`.
+//! Provides fairness, state display and sequence diagrams for Stateright's `ActorModel`.
 //!
 //! [`crate::main`] accepts any model, and a generic function cannot be specialised for
 //! `ActorModel<A, C, H>`. This module therefore recognises an actor model by its type names, and
@@ -26,7 +26,7 @@ pub fn is_actor_model<M: Model>() -> bool {
     is_like::<M::State, ActorModelState<()>>() && has_actor_actions::<M>()
 }
 
-/// Whether a model has the actions of an `ActorModel`, whatever its states are.
+/// Whether `M` has the action type of an `ActorModel`. Its state type may differ.
 pub fn has_actor_actions<M: Model>() -> bool {
     is_like::<M::Action, ActorModelAction<(), (), ()>>()
 }

@@ -115,9 +115,8 @@ pub enum Action {
     /// An actor makes a random choice. The fields are the actor, the choice's key and the chosen
     /// option.
     Choose(usize, Text, Text),
-    /// The system stabilises, so no further fault occurs. The fields are the actors that stay down,
-    /// whether the messages in flight are lost, and a property's name. The test client of that
-    /// property starts at this step.
+    /// The system stabilises, so faults end. The fields are the actors that stay down, whether the
+    /// messages in flight are lost, and the property whose test client starts now, if any.
     Stabilise(Vec<usize>, bool, Option<&'static str>),
     /// Time passes.
     Wait,

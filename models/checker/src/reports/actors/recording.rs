@@ -55,7 +55,7 @@ impl Recording {
         ActorView::with_reader(self.names.clone(), reader)
     }
 
-    /// Adds a run, and describes it.
+    /// Adds a run, and returns its report.
     pub fn add(
         &mut self,
         title: &'static str,

@@ -1,5 +1,4 @@
-//! Shows an `ActorModel` to people: a card for each actor, the messages in flight, and steps as
-//! sentences.
+//! Renders the states and steps of an `ActorModel` for reports and the Explorer.
 
 use std::time::Duration;
 
@@ -267,7 +266,7 @@ impl Narrator {
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
-            // Omit timers with durations, because the actor's card says when they can fire.
+            // Omit the timers if the actor has `expiries`, because its panel already lists those.
             let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
             scene.timers.extend(timers.map(fires));
         }

@@ -37,7 +37,7 @@ pub struct SampleReport {
     pub(crate) recording: Recording,
 }
 
-/// Whether the sampled runs have violated an invariant, or reached a witness.
+/// The sampling result for one invariant or reachability property.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Observation {
@@ -47,7 +47,7 @@ pub struct Observation {
     pub is_witness: bool,
     /// Whether the property is expected to hold.
     pub expected: bool,
-    /// The seed of a run that violated the invariant or reached the witness.
+    /// The seed of a run that violated the invariant or satisfied the reachability property.
     pub seed: Option<u64>,
     /// The run with that seed, if its result is unexpected.
     pub counterexample: Option<RunReport>,
@@ -161,8 +161,8 @@ impl Distribution {
 }
 
 impl SampleReport {
-    /// The overall result. A violated invariant, a panic or a missed quantile fails the check.
-    /// Failing to sample an example of a reachability property does not.
+    /// The overall result. The check fails on a violated invariant, on a panic, or if too many runs
+    /// miss a deadline. A reachability property without a sampled example is not a failure.
     pub fn outcome(&self) -> Outcome {
         let is_empty = self.distributions.is_empty() && self.observations.is_empty();
         let own = match self.panic.is_some()
@@ -181,7 +181,7 @@ impl SampleReport {
             .fold(own, Outcome::max)
     }
 
-    /// The runs, the delays and the seed, in words.
+    /// Describes the sampling settings: the number of runs, the seed and the message delays.
     pub fn method(&self) -> String {
         let delays = match self.delay_milliseconds {
             [least, most] if least == most => least.to_string(),

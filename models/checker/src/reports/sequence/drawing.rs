@@ -15,9 +15,9 @@ type Point = (i32, i32);
 
 /// The line height. Lengths are in pixels.
 const LINE: i32 = 15;
-/// The padding above and below the text of a beat (one horizontal band of the diagram).
+/// The padding above and below the text in a row of the diagram.
 const MARGIN: i32 = 10;
-/// The vertical gap between beats, in which arrows descend.
+/// The vertical gap between rows of the diagram. Arrows slope down across it.
 const GAP: i32 = 14;
 /// The x coordinate of the application's lane.
 const APPLICATION: i32 = 66;
@@ -81,11 +81,11 @@ struct Band {
     bottom: i32,
 }
 
-/// A positioned line of text, which may be wrapped into several rows.
+/// A `Line` with its position. `texts` holds its text after wrapping.
 struct Placed<'a> {
     line: &'a Line,
     texts: Vec<String>,
-    /// The start of the first row, or its end if the text is left of the lane.
+    /// The left end of `texts[0]`, or its right end if the text is left of the lane.
     at: Point,
 }
 
@@ -194,7 +194,6 @@ impl<'a> Layout<'a> {
     }
 }
 
-/// The gap between a lane and a line of this kind.
 fn indent(kind: LineKind) -> i32 {
     match kind {
         LineKind::Heading(_) => INDENT,

@@ -77,9 +77,9 @@ pub struct Line {
 pub enum LineKind {
     /// The heading of a step.
     Heading(Mark),
-    /// A record is durable.
+    /// A record has reached the disk.
     Durable,
-    /// A record is being written.
+    /// A record is being written to disk, and is not yet durable.
     Written,
     /// A record or a message was lost.
     Lost,
@@ -89,7 +89,7 @@ pub enum LineKind {
     InFlight,
     /// A message was never received, and can no longer have an effect.
     Spent,
-    /// An effect is delayed until a record is on disk.
+    /// A message or an output is held back until a record is on disk.
     HeldBack,
 }
 
@@ -109,7 +109,7 @@ pub struct Flight {
 pub enum End {
     /// The message was received. The field is the index of the diagram row.
     Delivered(usize),
-    /// The network dropped the message, or the sender's crash lost it. The field is the index of
+    /// The message was lost by the network or in a crash of its sender. The field is the index of
     /// the diagram row.
     Lost(usize),
     /// The message was lost as it was sent.
@@ -128,7 +128,6 @@ pub struct Outage {
 }
 
 impl TurningPoint {
-    /// The label beside the turning point's line.
     fn text(&self) -> String {
         match self {
             Self::Partition(sides) => format!("partition: {sides}"),
@@ -141,8 +140,7 @@ impl TurningPoint {
 }
 
 impl Beat {
-    /// Adds a line for an undelivered message. If the message already has a line, adds the
-    /// recipient to it.
+    /// Adds a line for an undelivered message, or appends `to` to that message's existing line.
     pub fn not_received(&mut self, kind: LineKind, message: &str, to: &str) {
         let start = format!("{message} ⇢ ");
         let mut lines = self.lines.iter_mut();

@@ -42,7 +42,7 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
-    /// The effect of an action on the picture that `scene` describes.
+    /// The effect of an action on the Explorer's picture of the cluster, such as a message loss.
     fn intervention(&self, _model: &M, _action: &M::Action) -> Option<Intervention> {
         None
     }
@@ -109,7 +109,7 @@ pub enum ActionKind {
     Delivery,
     /// A timer fires.
     Timer,
-    /// A record becomes durable.
+    /// A pending disk write becomes durable.
     Flush,
     /// A crash, a message loss or a partition, or the recovery from a fault.
     Fault,
@@ -229,7 +229,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// Converts a value's `Debug` output. Prose is split into one line per clause.
+    /// Converts a value's `Debug` output. Plain text is split into lines at semicolons or commas.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
         Self::of_tree(Tree::of(value))
     }

@@ -39,8 +39,8 @@ impl InFlight {
     }
 }
 
-/// The effect of an action on the Explorer's picture of the cluster. The effect determines where
-/// the user clicks to take the action.
+/// A delivery, fault or repair that the user can trigger in the Explorer's picture of the cluster.
+/// The variant determines where the user clicks.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 #[non_exhaustive]

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | `model` | defines the runs and the properties under partial synchrony |
 //! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
-//! | `asynchronous` | finds every tuple before stabilisation, by subsumption |
+//! | `asynchronous` | finds every *tuple* (see below) before stabilisation, by subsumption |
 //! | `stable` | searches the runs after stabilisation from each tuple |
 //! | `rounds` | checks only safety, one term or ballot at a time |
 //! | `sampling` | draws runs in which messages take time |
@@ -48,7 +48,7 @@ pub use sampling::trial::{Moment, Sampler, Target, Trial, Wait};
 pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 
-/// Why a model needs a search with fewer reductions.
+/// The reason why a reduction does not apply. The model needs a search with fewer reductions.
 #[derive(Debug)]
 pub struct Declined(pub String);
 

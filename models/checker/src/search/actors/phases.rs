@@ -21,11 +21,11 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The search after stabilisation runs each time the number of expanded states doubles. Beyond this
-/// many states, it waits for a factor of [`LATER_FACTOR`], because sorting speeds up large batches.
+/// The second phase runs each time the number of expanded states doubles. Above this many states,
+/// the factor is [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
-/// The most states or tuples to process before checking again whether the search is over.
+/// The number of states to process before checking again whether the search is over.
 const CHUNK: usize = 1024;
 
 const DROPS_OBLIGATION: &str = "A step makes the trigger false before the goal is true. The state must \
@@ -48,7 +48,7 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// How many entries of `prefix.firsts` have been passed to the search after stabilisation.
+    /// How many states in `prefix.firsts` have been passed to `stable` as starting points.
     visited: usize,
     witnessed: Mask,
     /// The properties whose search is complete.
@@ -158,8 +158,7 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Runs the search after stabilisation from each tuple (state without messages) that has been
-    /// found since the last call.
+    /// Runs the second phase from the states that the first phase has added to `prefix.firsts`.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,
@@ -207,7 +206,7 @@ impl Phases<'_, '_> {
         Ok(None)
     }
 
-    /// Reports new witnesses. Returns the reason to stop the search early, if there is one.
+    /// Reports new examples and counterexamples. Returns the reason to stop early, if there is one.
     fn end(&mut self) -> Result<Option<End>, Declined> {
         self.prefix.steps.cache.group.check()?;
         let new = (self.prefix.witnessed | self.stable.witnessed(self.plan)) & !self.witnessed;

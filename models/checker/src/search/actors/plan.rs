@@ -74,24 +74,24 @@ pub struct Plan {
     /// The invariants and step properties. Reachability properties are not included.
     pub safety: Mask,
     pub expected: Mask,
-    /// The safety properties that also cover the runs after stabilisation.
+    /// The safety properties that are checked both before and after stabilisation.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// Whether the timed search after stabilisation discards the messages that are declared
-    /// `spent`.
+    /// True if the timed search discards `spent` (permanently ignored) messages during an exchange,
+    /// which is the sequence of deliveries between two timeouts.
     pub forgets_in_exchanges: bool,
-    /// Whether the user has called `ignore_network`.
+    /// True if the user declared that the model's predicates ignore the network (`ignore_network`).
     pub is_declared: bool,
     /// The leads-to properties. The bits of this mask index the model's liveness properties.
     pub leads_to: Mask,
-    /// The sets of actors that stay down for the selected liveness properties. The first is empty.
+    /// The sets of crashed actors that the selected liveness properties tolerate. Set 0 is empty.
     pub downs: Vec<Down>,
-    /// Like `downs`, but for checking safety after stabilisation. It includes the sets of all
-    /// liveness properties, even unselected ones. In its masks, all properties without a client use
-    /// the bit of the last entry of `goals`.
+    /// Like `downs`, but for checking safety after stabilisation. Unselected liveness properties
+    /// contribute their sets too. In `Down::properties`, all properties without a client share one
+    /// bit, whose index is that of the last entry of `goals`.
     pub safety_downs: Vec<Down>,
-    /// One entry for each liveness property, and a last entry without a goal or a client. Empty if
-    /// timers have no durations.
+    /// One entry per liveness property, then one of `Kind::DeliveriesEnd`. Empty if timers have no
+    /// durations.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }
@@ -152,7 +152,7 @@ fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) ->
 }
 
 /// Describes the liveness property at index `property`. An index past the last property gives a
-/// `Goal` with nothing to reach and no client.
+/// `Goal` of `Kind::DeliveriesEnd`.
 fn goal<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     typed: &mut TypedModel<A, C, H>,

@@ -1,4 +1,4 @@
-//! Runs the reduced searches, which check safety by subsumption and then check liveness.
+//! Runs the searches that use state-space reduction: first safety (by subsumption), then liveness.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::search::synchronous::each;
 /// Receives the verdicts that are known while the search goes on.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
 
-/// Turns a result into verdicts. Fails if the model does not confirm a run.
+/// Turns a search result into verdicts. Fails if a run that was found does not replay on the model.
 type Conclude<'a> = dyn FnMut(Searched) -> Result<(), Declined> + 'a;
 
 pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Declined> {
@@ -81,8 +81,8 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
-/// Searches with `sets` as the interchangeable actors. If that search fails, searches again without
-/// symmetry. Returns a note on the symmetry.
+/// Searches with symmetry reduction over `sets` of interchangeable actors. On an error, falls back
+/// to a search without symmetry. Returns a note on how symmetry was checked or why it was not used.
 fn search(
     (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
     settings: &Settings<'_>,
@@ -224,7 +224,7 @@ fn reduce<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     })
 }
 
-/// Runs [`explore_tuples`] on a model that never stabilises.
+/// Like [`explore_tuples`], but for a plain `ActorModel`, whose network never stabilises.
 pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     model: &Arc<ActorModel<A, C, H>>,
     (_, properties, _): Parts<'_, ActorModel<A, C, H>>,
@@ -234,7 +234,7 @@ pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: Hist
     let mut phased = PartialSynchrony::new(Arc::clone(model));
     let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
     let phased = Arc::new(phased);
-    // Replay the steps on the `ActorModel`, because its states also record the last delivery.
+    // Replay the run to get exact `ActorModel` states, which also record the last delivery.
     let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
         let mut own = Run::of(run.initial.actors);
         for (action, _) in run.steps {

@@ -26,8 +26,7 @@ pub(super) struct Searched {
     pub memory: Memory,
 }
 
-/// The result for a liveness property. A *leads to* is checked once per case (for example, per
-/// process), and this combines the results.
+/// The result for a liveness property, combined over all its `Case`s.
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,
@@ -39,7 +38,8 @@ pub(super) struct Decision {
     pub is_vacuous: bool,
 }
 
-/// A property's index, and a case index within the property (for example, one per process).
+/// `(property index, case index)`. A leads-to property may consist of several separately checked
+/// cases, such as one per process.
 type Case = (usize, usize);
 
 impl Decision {
@@ -156,8 +156,8 @@ impl Search<'_> {
         )
     }
 
-    /// Collects the goal, trigger and bound states for one case of a liveness property. Returns
-    /// `None` if these sets were not recorded, because `stop_at` names another property.
+    /// Collects the sets of states that are needed to decide one `Case`. Returns `None` if the
+    /// search did not record them, because `stop_at` names another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

@@ -22,15 +22,14 @@ const BATCH: usize = 8;
 pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     model: &'a M,
-    /// One stepper for each worker.
     steppers: Vec<Mutex<S>>,
     frontier: Frontier<S::Word>,
     /// The frontier of the next level.
     next: Frontier<S::Word>,
 }
 
-/// A group of states that await expansion. `words` stores the states back to back, and `numbers`
-/// has their provisional ids from the visited table.
+/// A group of states that await expansion. `words` is the concatenation of the encoded states.
+/// `numbers` holds each state's provisional id in the visited table.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,
@@ -78,7 +77,7 @@ struct Worker<'a, M: Model, S: Stepper<M>> {
     part: Part,
     /// The number of new states that have not yet been added to the search's total.
     unique: usize,
-    /// A scratch buffer for the indexes that `Stepper::mark` and `Stepper::keep` produce.
+    /// A reusable output buffer for `Stepper::mark` and `Stepper::keep`.
     indexes: Vec<usize>,
 }
 
@@ -228,8 +227,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
     }
 
-    /// Records which liveness sets (goal, trigger, bound) contain `state`, and generates its
-    /// successors. Returns `false` if the model panicked.
+    /// Generates the successors of `state`, and records which `planes` (state sets for the liveness
+    /// check) contain `state`. Returns `false` if the model panicked.
     fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
         let search = self.search;
         self.successors.begun = 0;

@@ -35,8 +35,8 @@ use verdicts::Replay;
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
 
-/// Like [`explore`](crate::explore()), with custom steppers. They must produce the same steps and
-/// witnesses as `model`, because each witness is replayed on `model`.
+/// Like [`explore`](crate::explore()), but a custom `Stepper` generates the successors. It must
+/// produce the same steps and witnesses as `model`, because each witness is replayed on `model`.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
     model: &M,
@@ -85,15 +85,15 @@ impl Drop for Over<'_> {
     }
 }
 
-/// The state or step at which a property's witness ends. If a level has several witnesses, the
-/// search keeps the smallest by `Ord`, so that the choice does not depend on thread timing.
+/// The last state or step of an example or a counterexample. If a level has several, the search
+/// keeps the smallest by `Ord`, so that the choice does not depend on thread timing.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Witness {
     State(Fingerprint),
     Step(Number, Fingerprint),
 }
 
-/// A property without its predicates.
+/// A property's metadata, which does not depend on the model's type.
 struct ClaimOutline {
     name: &'static str,
     /// The kind of liveness property, or `None` for a state or step property.
@@ -102,8 +102,7 @@ struct ClaimOutline {
     has_bound: bool,
     /// Whether the search stops when the property has a witness.
     ends_search: bool,
-    /// Whether the property is expected to hold. `None` for a reachability property, because its
-    /// witness is not a violation.
+    /// `Some(property.expected)` if a witness refutes the property. `None` for reachability.
     refutes: Option<bool>,
 }
 
@@ -141,8 +140,8 @@ impl ClaimOutline {
     }
 }
 
-/// Lists the sets of states (goal, trigger, bound) that the search must record to decide liveness.
-/// If `stop_at` names a property, only the sets for that property are listed.
+/// Lists the state predicates whose values the search must record to decide liveness. If `stop_at`
+/// names a property, only that property's predicates are listed.
 fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
     for (index, claim) in claims.iter().enumerate() {
@@ -171,7 +170,7 @@ struct Caught {
 enum Place {
     /// While listing the initial states (`None`), or checking the initial state with this index.
     Initial(Option<usize>),
-    /// While expanding this state. The second field counts the actions that had been started.
+    /// While expanding this state. The `usize` counts its actions tried so far.
     Expanding(Number, usize),
 }
 
@@ -197,7 +196,6 @@ trait Expands: Sync {
 /// The state of a search that all workers share.
 struct Search<'a> {
     claims: Vec<ClaimOutline>,
-    /// The strength of each fairness assumption.
     strengths: Vec<Strength>,
     options: &'a Options<'a>,
     settings: &'a Settings<'a>,
@@ -215,7 +213,7 @@ struct Search<'a> {
     expanded: AtomicUsize,
     /// Why the search stopped before its end, if it did.
     stopped: OnceLock<End>,
-    /// The model's first panic. Within a level, the state with the lowest number is chosen.
+    /// The panic to report, if the model has panicked. See `caught_in`.
     caught: Mutex<Option<Caught>>,
     /// The id of the state in which `caught` occurred, or `Number::MAX` if there was no panic.
     caught_at: AtomicU32,
@@ -232,9 +230,9 @@ struct Other {
 /// The data that one worker collects on one level for the liveness check.
 #[derive(Default)]
 struct Part {
-    /// The steps of the states that the worker has expanded.
+    /// The outgoing edges of the states that the worker has expanded.
     expansion: Expansion,
-    /// Each pair `(i, state)` says that `state` belongs to the set `Search::planes[i]`.
+    /// Each pair `(i, state)` says that `state` satisfies the predicate `Search::planes[i]`.
     marks: Vec<(u32, Number)>,
 }
 
@@ -322,7 +320,7 @@ impl<'a> Search<'a> {
                 scope.spawn(move || {
                     for level in tasks {
                         let expand = AssertUnwindSafe(|| model.expand(own, &level));
-                        // Sending fails only if the first worker has panicked.
+                        // Sending fails only if the parent thread has panicked.
                         let _ = report.send(catch_unwind(expand));
                     }
                 });
@@ -332,7 +330,6 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Explores level by level, with the help of the waiting worker threads.
     fn explore_levels(
         &self,
         explored: &mut Explored,

@@ -1,4 +1,5 @@
-//! Turns search results into verdicts. Each witness is first replayed on the model and validated.
+//! Turns search results into verdicts. Each witness (an example or a counterexample) is first
+//! replayed on the model and validated.
 
 use std::hash::Hash;
 
@@ -40,7 +41,7 @@ type Replayed<M> = Result<Run<M>, Diverged<M>>;
 /// The fingerprints of a state's successors, as the search computes them.
 type SearchedSuccessors<'a, M> = &'a dyn Fn(&<M as Model>::State) -> Vec<Fingerprint>;
 
-/// A finished search with its model.
+/// The data needed to rebuild runs from a finished search.
 pub(super) struct Replay<'a, M: Model> {
     pub search: &'a Search<'a>,
     pub model: &'a M,
@@ -112,8 +113,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Whether a safety property is vacuous: an *always* in a model without states, or an *every
-    /// step* in a model without steps.
+    /// Whether a safety property holds vacuously, because there is no state or step to check.
     fn is_about_nothing(&self, property: &Property<M>, explored: &Explored) -> bool {
         match property.condition {
             Condition::Always(_) => explored.parents.len() == 0,
@@ -147,7 +147,6 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Validates a witness against the model before it is reported.
     fn validated(
         &self,
         property: &Property<M>,
@@ -176,7 +175,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     ///
     /// # Panics
     ///
-    /// If `names_nondeterminism` is off, or if no such step is found.
+    /// If `self.successors` is `None`, or if no nondeterministic step is found.
     fn nondeterministic(&self, Diverged { run, message }: Diverged<M>) -> Vec<Verdict<M>> {
         let Some(searched) = self.successors else {
             panic!("{message}");
@@ -224,15 +223,15 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             Witness::Step(from, to) => (from, Some(to)),
         };
         let mut run = self.follow_way(&way_to(state, explored))?;
-        // If several actions lead to the target, choose one that is a witness of the property.
+        // Several actions may lead to `to`. Choose one that is an example or a counterexample.
         if let Some(to) = step_to {
             let at = run.last();
             let is_wanted = |(action, next): &(M::Action, M::State)| {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // The witness may also be an action without a next state, because some steppers check
-            // step properties on such actions as stuttering steps.
+            // Some searches check step properties on an action without a next state, treating it as
+            // a stuttering step. Try such actions too.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;
@@ -261,7 +260,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         let mut run = self.follow_way(&lasso.stem)?;
         run.cycle = Some(run.steps.len());
         for step in &lasso.cycle {
-            // If several actions take this step, choose one with the step's fairness class.
+            // Several actions may lead to `step.target`. Choose one in the recorded fairness class.
             let is_of_class = |action: &M::Action| {
                 let class = class_of(self.fairness, self.model, action);
                 self.search
@@ -284,7 +283,6 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         (rest.iter()).try_fold(run, |run, to| self.follow(run, *to, |_| true))
     }
 
-    /// Extends `run` by a step to the state numbered `to`, with an action that `is_wanted` accepts.
     fn follow(
         &self,
         mut run: Run<M>,

@@ -88,8 +88,7 @@ pub struct Node {
 struct Maximal {
     bits: Bits,
     number: Number,
-    /// The ids that encode the state. The first `Antichains::width` ids describe everything except
-    /// the messages, and the rest are the messages.
+    /// The encoded state: `Antichains::width` ids for the non-message part, then the message ids.
     words: Box<[Id]>,
 }
 
@@ -190,7 +189,7 @@ impl Antichains {
     }
 
     /// Stores `candidate`, removes the states that it subsumes, and returns the candidate's number.
-    /// Returns `None` if a kept state subsumes `candidate`.
+    /// Returns `None` if a stored state subsumes `candidate`.
     pub fn insert(
         &mut self,
         mut candidate: Candidate,

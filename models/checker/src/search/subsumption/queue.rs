@@ -5,8 +5,8 @@ use std::collections::BinaryHeap;
 
 use super::antichains::{Antichains, Number};
 
-/// A batch has `1 / BATCH_DIVISOR` as many states as have been expanded so far. A larger batch
-/// would waste work on states that are about to be subsumed.
+/// The batch size is the number of states expanded so far, divided by this. A larger batch would
+/// waste work on states that are about to be subsumed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 

@@ -7,9 +7,9 @@
 //! The test looks for such a cycle separately for each reachable combination of local states.
 //! Pooling the messages of all combinations would give spurious cycles.
 //!
-//! A message can arrive infinitely often only if a cycle causes it. The test therefore removes all
-//! other messages and repeats. The removal may split an SCC. A process can stay in only one of the
-//! pieces, so the test tries each piece separately.
+//! A message can arrive infinitely often only if a cycle causes it. The test therefore removes the
+//! deliveries of all other messages and repeats. The removal may split an SCC. A process can stay
+//! in only one of the pieces, so the test tries each piece separately.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -61,8 +61,7 @@ fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize
     members.collect()
 }
 
-/// Looks for a message that may recur forever, because delivering it leads to its being sent again.
-/// `processes` lists the reactions of each process.
+/// Looks for a message whose delivery may cause it to be sent again, forever.
 fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     loop {
         let causes = (processes.iter().flatten())

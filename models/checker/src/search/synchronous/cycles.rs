@@ -7,7 +7,7 @@ use itertools::Itertools;
 
 use super::tarjan::{Class, Component, Edge, Node, components};
 
-/// A run from a start state. The run is infinite if it has a cycle.
+/// A run, which is infinite if `cycle` is set.
 #[derive(Clone, Debug)]
 pub struct Trace {
     /// The first state, followed by the state after each step.
@@ -21,7 +21,7 @@ pub struct Trace {
 /// A subgraph of a strongly connected component.
 pub struct Part {
     pub members: Vec<usize>,
-    /// The edges of each member, each with the position of its target in `members`.
+    /// `edges[i]` lists the edges out of `members[i]`, each with its target's index in `members`.
     edges: Vec<Vec<(usize, Edge)>>,
 }
 
@@ -54,8 +54,7 @@ impl Part {
         parts
     }
 
-    /// Finds a strongly connected subgraph with a fair cycle through a node that `is_wanted`
-    /// accepts.
+    /// Finds a strongly connected subgraph with a fair cycle through a node satisfying `is_wanted`.
     pub fn fair(
         &self,
         component: &Component<'_>,
@@ -67,9 +66,8 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // Symmetry reduction may rename the processes along an edge, which also renames their
-            // actions. If any edge does so, compare actions only by `kind`, which renaming
-            // preserves.
+            // Symmetry reduction may rename processes along an edge, which changes `class.action`.
+            // If any edge renames them, compare only `class.kind`, which renaming preserves.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));

@@ -36,7 +36,7 @@ pub fn each(mut mask: Mask) -> impl Iterator<Item = usize> {
 /// Why a search was abandoned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Stop {
-    /// A run keeps reaching new states.
+    /// A run exceeded a limit on its length or on the messages in flight, and may grow forever.
     Grows,
     /// The time or the memory is used up, or the user has interrupted.
     Limit,
@@ -57,8 +57,8 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns. A
-/// timeout on a cycle is not counted if it has a fairness [`Class`].
+/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns.
+/// Timeouts inside a cycle are not counted if they are subject to fairness (have a [`Class`]).
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -97,7 +97,7 @@ pub struct Finding {
 /// The results for the start states searched so far.
 #[derive(Debug)]
 pub struct Findings {
-    /// The properties that are *leads to*. The others are *eventually always*.
+    /// Has a bit set for each leads-to property. All other properties are eventually-always.
     leads_to: Mask,
     /// One finding per property.
     pub properties: Vec<Finding>,
@@ -116,8 +116,7 @@ pub struct SynchronousSearch {
 }
 
 impl SynchronousSearch {
-    /// Creates a search. `properties` is the number of properties, and `leads_to` has a bit set for
-    /// each one that is a *leads to*.
+    /// Creates a search for this many `properties`. `leads_to` marks the leads-to properties.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -207,9 +206,9 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Computes the longest wait for the goal of `property`, over the runs that start in `members`.
-    /// The waits of their successors must already be known. `members` must be sorted and strongly
-    /// connected.
+    /// Computes the longest wait for the goal of `property`, over the runs from the states in
+    /// `members`. These states must be sorted and strongly connected. The waits of their successors
+    /// must already be known.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -254,9 +253,8 @@ impl<S: Synchronous> Judge<'_, S> {
         })
     }
 
-    /// Looks for a fair cycle in `component` that violates the property. For *leads to*, the goal
-    /// must be pending in every state of the cycle. For *eventually always*, one such state
-    /// suffices.
+    /// Looks for a fair cycle in `component` that violates `property`. A cycle violates leads-to if
+    /// the goal is pending in every state, and eventually-always if it is pending in some state.
     fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         let is_pending = |member| self.is_pending(component.node(member), property);
         let members =

@@ -76,7 +76,7 @@ struct Frame {
     position: usize,
     /// The lowest stack position that the node is known to reach.
     lowest: usize,
-    /// The positions of the node's edges that are still to be followed.
+    /// The node's unexplored edges, as a range of `Tarjan::edges`.
     edges: std::ops::Range<usize>,
 }
 
@@ -85,7 +85,7 @@ struct Frame {
 pub struct Tarjan<E = Edge> {
     /// The stack position of each node that is on the stack.
     positions: Vec<u32>,
-    /// The nodes whose component is unfinished, each with the position of its first edge.
+    /// The nodes whose component is unfinished, each with the index of its first edge in `edges`.
     stack: Vec<(Node, usize)>,
     edges: Vec<E>,
     way: Vec<Frame>,

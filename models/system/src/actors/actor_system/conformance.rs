@@ -1,9 +1,9 @@
-//! Lets the id engine search an [`ActorSystem`].
+//! Lets the table-driven engine in `crate::ids` search an [`ActorSystem`].
 //!
 //! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state per step. Two
-//! properties check that they agree. The first replays each distinct step of a process in the
-//! `ActorModel`, before the step is cached. The second compares all enabled steps in a sample of
-//! the states.
+//! properties check that the engine agrees with the `ActorModel`. The first replays each distinct
+//! step of a process in the `ActorModel`, before the step is cached. The second compares all
+//! enabled steps in a sample of the states.
 
 use std::sync::Arc;
 
@@ -27,8 +27,8 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
     "the ActorModel has the same transitions",
 ];
 
-/// One state in this many is compared, chosen by its content hash. Keep the number in sync with
-/// `checks/titles.txt`.
+/// Transitions are compared in 1 of every `SAMPLED` states, chosen by content hash. Keep the number
+/// in sync with `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
 /// Adds the properties that compare `checked` with `actors`, which wraps a copy of the same system.
@@ -128,7 +128,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 .eq(sent)
     }
 
-    /// Converts a state from another copy of the system to a state of the `ActorModel`.
+    /// Converts `state` to an `ActorModel` state. `state` may belong to a copy of `self.system`.
     fn lifted(&self, state: &SystemState<P, A>) -> State<P, A> {
         let own = self.system.typed(&self.system.ids_of(state));
         let (count, process) = (own.processes.len(), own.processes[0]);

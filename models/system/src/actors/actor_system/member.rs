@@ -16,8 +16,8 @@ use crate::ids::interned::Interned;
 use crate::model::{Application, System};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// A process as an actor. It steps the protocol with the same [`Driver`] as a node, and saves each
-/// record in the step that writes it.
+/// Wraps a process as a Stateright actor. It uses the same [`Driver`] as a production node. Each
+/// record becomes durable in the step that writes it.
 #[derive_where(Debug)]
 pub struct Member<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(super) system: Arc<System<P, A>>,
@@ -28,7 +28,7 @@ pub struct Member<P: Protocol + 'static, A: Application<P> + 'static> {
 #[derive_where(Clone, Hash, PartialEq)]
 pub struct MemberState<P: Protocol + 'static> {
     pub(super) process: InternedProcess<P>,
-    /// The outputs of the current step, until the history has recorded them.
+    /// The outputs of the current step. They are kept until they are added to the model's history.
     pub(super) outputs: Vec<P::Output>,
 }
 

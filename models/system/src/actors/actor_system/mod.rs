@@ -1,6 +1,6 @@
 //! Runs a protocol in an `ActorModel`, bounded by an [`Environment`](crate::Environment).
 //!
-//! Each state is mirrored as a `SystemState`, so a property is written once for both frameworks.
+//! Each state is mirrored as a `SystemState`, so the properties of a `System` apply unchanged.
 
 use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
@@ -33,14 +33,14 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 /// The `ActorModel` holds the states, timers, storage and messages. It offers and takes every
 /// delivery, drop, timeout, crash and recovery. This type adds what an `ActorModel` cannot express:
 ///
-/// * The application's view and the fault counts are the model's history, so a crash erases neither
-///   outputs nor used-up requests. A request reaches an actor as a timeout.
+/// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
+///   them. A request reaches an actor as a timeout.
 /// * The environment's bounds on crashes, drops, partitions and timers disable actions.
 /// * The network loses surplus copies, obsolete messages, and messages of a crashing sender.
-/// * A state has neither the last delivered message nor the volatile state of a crashed actor.
+/// * States omit the last delivered message and the volatile state of crashed actors.
 ///
-/// The result has the same states as the `System`, and takes the same properties. The exception is
-/// an environment that [has one campaigner](crate::Environment::has_one_campaigner).
+/// The result accepts the same properties as the `System`. It also has the same states, unless
+/// [only one process may start elections](crate::Environment::has_one_campaigner).
 #[derive_where(Debug)]
 pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     system: Arc<System<P, A>>,
@@ -48,7 +48,7 @@ pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     actors: ActorModel<Member<P, A>, (), History<P, A>>,
 }
 
-/// The application's view and the environment's counters.
+/// The application's history of requests and outputs (`view`), and the environment's counters.
 ///
 /// The other parts of the [`SystemState`] mirror the actors and the network, for properties to
 /// read. Equality and hashing ignore them.
@@ -142,7 +142,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         })
     }
 
-    /// Records an action in the history, and applies the effects that the `ActorModel` lacks.
+    /// Records an action in the history, and applies the effects that `ActorModel` cannot express.
     fn record(&self, action: Action<P>, next: &mut State<P, A>) {
         let (system, history) = (&*self.system, &mut next.history.0);
         match action {
@@ -183,8 +183,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
         }
     }
 
-    /// Moves the actors' outputs to the history, and bounds the network. Returns `false` if a full
-    /// link forbids the step.
+    /// Moves the actors' outputs to the history, and enforces the network's limits. Returns `false`
+    /// if the step is disabled because a link is full.
     fn settle(&self, state: &mut State<P, A>) -> bool {
         let (system, history) = (&*self.system, &mut state.history.0);
         for (actor, mirror) in state.actor_states.iter_mut().zip(&mut history.processes) {
@@ -291,8 +291,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
             )
         };
         actions.extend(assumed().filter(is_of_environment));
-        // Sort the actions as the `System` does, so a run has the same Explorer URL in both
-        // frameworks.
+        // Use the `System`'s order of actions, so a run has the same Explorer URL in both models.
         actions.sort_by_cached_key(|action| assumed().position(|other| other == *action));
     }
 

@@ -6,13 +6,13 @@ use stateright::actor::{Envelope, Id, Network};
 use super::member::Sent;
 use crate::environment::{Environment, FullLinks, NetworkKind};
 
-/// A message in Stateright's envelope.
+/// Wraps a message in Stateright's `Envelope`.
 pub fn addressed<M: Data>(msg: Sent<M>) -> Envelope<Sent<M>> {
     let [src, dst] = [msg.0.from, msg.0.to].map(|id| Id::from(id.index()));
     Envelope { src, dst, msg }
 }
 
-/// Every copy in flight, in the order of [`crate::Network::in_flight`].
+/// All messages in flight, including duplicates, in the order of [`crate::Network::in_flight`].
 pub fn in_flight<M: Data>(network: &Network<Sent<M>>) -> Vec<Sent<M>> {
     // Avoid `Network::iter_all`, which does not terminate on an ordered network and miscounts
     // copies.

@@ -14,16 +14,16 @@ pub struct Declined(pub String);
 /// How a property is evaluated.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
-    /// Subsumption decides the property. Adding messages to a witness state gives another witness,
-    /// so skipping subsumed states loses nothing.
+    /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
+    /// because an example or counterexample remains one when messages are added to it.
     Decided(Scope),
     /// The property may read the whole state, and an example or counterexample is expected.
     /// Subsumption may find one, but cannot prove that none exists.
     Witnessed,
-    /// The check of symmetry, which is evaluated on a sample of the states.
+    /// The property states that symmetry reduction is sound. It is checked on sampled states.
     Sample,
     /// A liveness property under partial synchrony. A separate search checks it, by letting the
-    /// system stabilise in each stored state.
+    /// system stabilise in each stored *tuple* (a state without its messages).
     FromTuples,
 }
 

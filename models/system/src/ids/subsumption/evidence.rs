@@ -26,7 +26,7 @@ pub struct Evidence<'a> {
     subject: &'a dyn Subject,
     judge: Judge<'a>,
     opaque: Vec<Opaque>,
-    /// The index of the property that checks symmetry.
+    /// The index of the property that checks symmetry on sampled states.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
     /// The properties for which a witness was found since the caller last emptied this list.
@@ -68,8 +68,8 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the scoped properties on a state. If `parent` is given, it must already have been
-    /// evaluated with the same `messages`.
+    /// Evaluates the state properties that declare what they read. If the predecessor `parent` is
+    /// given, it must already have been evaluated with the same `messages`.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -97,9 +97,10 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// Whether stuttering steps must be checked, which is the case once some promise is broken.
+    /// Whether stuttering steps must be checked. They must once any step has violated a *promise*
+    /// (an assertion about one call of `Protocol::step`).
     ///
-    /// Unscoped step properties can safely miss these steps. If such a property gets no witness
+    /// `Opaque` step properties can safely miss these steps. If such a property gets no witness
     /// here, the full search decides it.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
@@ -111,7 +112,7 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the unscoped state properties on the state made of `tuple` and `messages`.
+    /// Evaluates the `Opaque` state properties. `tuple` is the state without its `messages`.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -120,7 +121,7 @@ impl<'a> Evidence<'a> {
         });
     }
 
-    /// Evaluates the built-in property that symmetry reduction is sound, on one sampled state.
+    /// Checks on one sampled state that symmetry reduction preserves transitions.
     pub fn sample(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let Some(index) = self.sampled else {
             return;
@@ -134,7 +135,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on `action`, which leads from `tuple` to `next`.
+    /// Evaluates the step properties on `action`, which leads from state `tuple` to state `next`.
     #[inline]
     pub fn step(
         &mut self,

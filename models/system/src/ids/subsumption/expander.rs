@@ -18,27 +18,26 @@ use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
 /// Sampling rates for the two symmetry checks. Both run on each of the first `SAMPLE_FIRST` states.
 /// After that, every `PERMUTE_EVERY`th state has its properties evaluated on a permuted copy, and
-/// every `COMPARE_EVERY`th state goes to `Evidence::sample`.
+/// every `COMPARE_EVERY`th state is compared with its canonical form.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state, split for subsumption. One state subsumes another if its `tuple` is equal and its
-/// `messages` are a superset. The tuple holds the processes, the view, the counters and the
-/// messages that `Application::is_recorded` selects.
+/// A state, split into its in-flight `messages` and everything else (`tuple`). One state subsumes
+/// another if its `tuple` is equal and its `messages` are a superset. Messages that
+/// `Application::is_recorded` selects are part of `tuple`, so they must match exactly.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
     /// `(p, n)` means that process `p` just stepped, and that the first `n` messages come from the
     /// parent state. [`Steps::close`] uses this to skip deliveries that it tried in the parent, so
-    /// the parent must already be closed.
+    /// it must already have run on the parent.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// A callback that receives a successor, the actions that lead to it, and whether to store it. The
-/// flag is `false` after a crash that no other process can notice. Such a state is only checked
-/// against the properties.
+/// A callback that receives a successor, the actions that lead to it, and whether to store it.
+/// After a crash that no other process can notice, the successor is checked but not stored.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -53,8 +52,8 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Maps the hash of a tuple to the permutation that canonicalises it, and to the hash of the
-    /// result. A tuple with several such permutations is not cached.
+    /// Maps the hash of a `Split::tuple` to its canonicalising permutation and its canonical hash.
+    /// There is no entry if several permutations give the canonical form.
     orbits: Cache<(usize, Key)>,
     /// A pool of buffers for reuse.
     spare: Vec<(Split, Vec<Action>)>,
@@ -159,8 +158,8 @@ impl<'a> Steps<'a> {
     }
 
     /// Evaluates the properties on a stored state. For a sample of the states, also evaluates them
-    /// on permuted copies. This exposes an asymmetric property: a copy yields a witness that the
-    /// replay cannot reproduce.
+    /// on permuted copies. This detects an asymmetric property, because an example or
+    /// counterexample that exists only in a copy fails to replay.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -226,8 +225,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Whether a crash leaves the view unchanged and enables no timer. If so, any later step of
-    /// another process could also have happened before the crash.
+    /// True if a crash enables no timer and does not change what the application has observed
+    /// (`VIEW`). Any later step of another process could then have happened before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -242,9 +241,8 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Visits `down`, a state reached by crashes that no other process can notice. From there,
-    /// explores only recoveries and further crashes. Any other step could have happened before the
-    /// crashes.
+    /// Visits `down`, a state reached by crashes that no other process can notice. Explores only
+    /// recoveries and further crashes from it, because any other step could precede the crashes.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -291,8 +289,8 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // Also check an action that only resends messages. It changes nothing here, but this state
-        // stands for subsumed states with fewer messages, where the action is a real step.
+        // Also check an action that only resends messages. It leaves this state unchanged, but it
+        // would change a subsumed state that lacks those messages.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -337,8 +335,8 @@ impl<'a> Steps<'a> {
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
-    /// Whether a newly sent message belongs in `Split::messages`. Lost and spent messages are
-    /// dropped, and recorded messages are stored in the tuple instead.
+    /// Whether a newly sent message belongs in `Split::messages`. Lost and obsolete (spent)
+    /// messages are dropped. Those with `is_recorded` set go into `Split::tuple` instead.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
         let facts = *self.catalogue.facts(id);
@@ -400,7 +398,7 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// The canonical form of a tuple, and the permutations that lead to it.
+    /// The canonical form of `tuple` under symmetry, and the permutations that produce it.
     #[inline]
     fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
         let mut canonical = State::from_slice(tuple);
@@ -453,9 +451,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// The priority of a state in the queue, lowest first. The value tends to grow along a run. In
-    /// this order, the search usually discovers that a state is subsumed before it would expand
-    /// that state.
+    /// Estimates how far a run has advanced. The search expands states with less progress first, so
+    /// it usually discovers that a state is subsumed before expanding it.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.code.progress(part))

@@ -16,15 +16,15 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 pub struct Facts<'a> {
     pub message: Message,
     pub hash: u64,
-    /// The message's index among all known messages to the same receiver. `link_slot` is its index
-    /// among those that also have the same sender.
+    /// The message's index among the known messages to its receiver. `link_slot` is its index among
+    /// the known messages on its link.
     inbox_slot: u32,
     pub link_slot: u32,
     /// Whether the message is removed as soon as it is sent.
     pub is_lost: bool,
-    /// [`crate::Application::is_recorded`].
+    /// Whether properties may depend on the message's absence (`Application::is_recorded`).
     pub is_recorded: bool,
-    /// [`crate::Application::merge_key`].
+    /// Two states can be merged only if their messages have the same set of keys.
     key: Option<u64>,
     /// The permuted copies of the message, indexed by permutation. Filled on first use.
     forms: &'a [Id],
@@ -35,9 +35,9 @@ pub struct Facts<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies, and `Application::is_recorded` selects none of them.
+    /// The receiver only sends replies, and none has `Facts::is_recorded` set.
     Answered,
-    /// The receiver changes state, emits an output or sends a recorded message.
+    /// The receiver changes state, emits an output, or sends a message with `Facts::is_recorded`.
     Other,
 }
 
@@ -45,7 +45,7 @@ pub enum Delivery {
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
-    /// Whether the receiver meets the condition of some rule for spent messages.
+    /// The result of `IdSystem::is_past_for_receiver`.
     is_past: Option<bool>,
 }
 
@@ -125,7 +125,7 @@ impl<'a> Catalogue<'a> {
         (&mut row[inbox_slot as usize], message)
     }
 
-    /// The effect of a message on its receiver in `tuple`. An undeliverable message is `Ignored`.
+    /// The effect of delivering message `id` in the state `tuple`. `Ignored` if undeliverable.
     #[inline]
     pub fn delivery(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> Delivery {
         let (&mut Cell { delivery, .. }, message) = self.cell(tuple, id);
@@ -226,7 +226,7 @@ impl<'a> Catalogue<'a> {
         messages.iter().filter(|id| self.is_marked(**id)).count()
     }
 
-    /// The distinct merge keys of `messages`, sorted.
+    /// The distinct values of `Application::merge_key` for `messages`, sorted.
     pub fn keys(&mut self, messages: &[Id]) -> Vec<u64> {
         let mut keys: Vec<u64> = (messages.iter().filter_map(|id| self.facts(*id).key)).collect();
         keys.sort_unstable();
@@ -251,7 +251,7 @@ impl MessageSets for Catalogue<'_> {
         self.marked(other) == other.len()
     }
 
-    /// Finds the first of `others` that has the same merge keys as `set`, and returns their union.
+    /// Returns the union of `set` and the first of `others` that has the same `keys`.
     fn merged<'a>(
         &mut self,
         set: &[Id],

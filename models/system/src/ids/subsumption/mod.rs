@@ -1,7 +1,7 @@
 //! Subsumption: skips a state if another state differs only by having more messages in flight.
 //!
-//! The part that must be equal is called the *tuple*. It holds the processes, the view, the
-//! counters and the *recorded* messages, which `Application::is_recorded` selects.
+//! The part that must be equal is called the *tuple*. It holds the processes, the application's
+//! history, the counters and the *recorded* messages, which `Application::is_recorded` selects.
 //!
 //! * **Claim:** keeping only the maximal states reaches every tuple. On a set network a delivery
 //!   removes nothing, so a state can take every step of a state that it subsumes.
@@ -47,8 +47,8 @@ pub enum Mode {
     Exact,
     /// As `Exact`, but the search ends when every property has a witness.
     Confirming,
-    /// Merges states that differ only in their messages and have the same merge keys, by taking the
-    /// union of the messages. A merged state may be unreachable.
+    /// Merges states that differ only in their messages, by taking the union of the messages. Both
+    /// must have the same set of `Application::merge_key`s. A merged state may be unreachable.
     Merging,
 }
 
@@ -69,8 +69,8 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// This many transient (non-quiescent) states of the liveness search count as one state towards the
-/// state limit. They are not stored, but they can dominate the running time.
+/// The state limit counts this many transient (non-quiescent) states as one state. The liveness
+/// search does not store transient states, but they can dominate its running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
@@ -97,7 +97,7 @@ struct Search<'a> {
 }
 
 /// A callback that receives the result of the safety search. It runs before the liveness search
-/// adds its own steps to the tables.
+/// adds more transitions to the shared caches.
 pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 
 /// Runs the subsumption search on the first `count` properties of `subject`.
@@ -107,7 +107,7 @@ pub type Inspect<'i> = Option<&'i mut dyn FnMut(&Subsumed<'_>)>;
 ///
 /// # Errors
 ///
-/// If the subject needs the full search.
+/// If subsumption does not apply to `subject`.
 pub fn search<'a>(
     subject: &'a dyn Subject,
     count: usize,
@@ -181,8 +181,8 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// Whether an exact search should stop after a result for this property. If the result is
-/// inconclusive (`is_witness` is false), it stops only if `stop_at` names the property.
+/// Whether a `Mode::Exact` search should stop after a result for the property `outline`.
+/// `is_witness` is true for an example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)

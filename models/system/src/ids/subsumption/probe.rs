@@ -1,7 +1,7 @@
-//! Detects whether a property or a guard reads the network. The function gets a state with a
-//! *hidden* network, a placeholder that unwinds when read.
+//! Detects whether a property or a guard reads the network. The predicate is called on a state
+//! whose network is *hidden*: replaced by a placeholder that unwinds the stack when read.
 //!
-//! If the function never reads the network, its result holds for any set of messages in flight.
+//! If the predicate never reads the network, its result holds for any set of messages in flight.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -11,11 +11,11 @@ use quorate_checker::panic_message;
 use super::admission::Declined;
 
 thread_local! {
-    /// Whether a hidden network was read; `None` outside [`unless_read`].
+    /// Whether the placeholder network was read; `None` outside [`unless_read`].
     static WAS_READ: Cell<Option<bool>> = const { Cell::new(None) };
 }
 
-/// Unwinds out of a function that has read a hidden network.
+/// Records a read of the placeholder network, and unwinds to `unless_read`.
 pub fn on_read() -> ! {
     assert!(
         WAS_READ.get().is_some(),
@@ -26,7 +26,7 @@ pub fn on_read() -> ! {
     resume_unwind(Box::new(()))
 }
 
-/// The result of `code`, or `None` if it has read a hidden network.
+/// Runs `code`. Returns `None` if it tries to read the placeholder network.
 pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
     let outer = WAS_READ.replace(Some(false));
     let result = catch_unwind(AssertUnwindSafe(code));
@@ -38,7 +38,7 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 ///
 /// # Errors
 ///
-/// If `code` reads a hidden network, or panics. The full search reports a panic with its run.
+/// If `code` reads the placeholder network or panics. The unreduced search can then trace a panic.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

@@ -42,8 +42,8 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // The witness may be a step that only sends messages or changes nothing. `successors` omits
-    // such steps, so also try each enabled action.
+    // The run may have to end with a step that only sends messages or changes nothing. `successors`
+    // omits such steps, so also try each enabled action.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))
@@ -58,7 +58,7 @@ pub fn witness(
     })
 }
 
-/// Removes steps from a run for as long as it still reaches a witness.
+/// Removes steps from `run` while it remains an example or counterexample of `property`.
 pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRun {
     loop {
         let length = run.steps.len();
@@ -75,8 +75,8 @@ pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRu
     }
 }
 
-/// Lists the successors of `state`, each with the actions that reach it. As in the search, a
-/// successor to be stored also takes all steps that only add messages.
+/// Lists the successors of `state`, each with the actions that reach it. If the search would store
+/// a successor (`is_kept`), all steps that only add messages are applied to it first.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,
@@ -105,7 +105,7 @@ fn is_node(steps: &mut Steps<'_>, system: &IdSystem<'_>, state: &Split, node: No
     candidate.key == node.key && images.any(|(summary, _)| summary.hash == node.hash)
 }
 
-/// Replays `actions` up to the first witness of `property`, skipping those that cannot be taken.
+/// Replays `actions`, skipping disabled ones, until they form an example or counterexample.
 fn to_witness(
     subject: &dyn Subject,
     property: usize,

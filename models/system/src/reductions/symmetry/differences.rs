@@ -79,8 +79,8 @@ where
         Ok(())
     }
 
-    /// Checks that a step commutes with the permutation at index `at`. `other` is the permuted
-    /// process. Given the permuted `input`, it must produce the permuted `outcome`.
+    /// Checks that the step from `input` to `outcome` commutes with permutation number `at`.
+    /// `other` is the process before the step, already permuted.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -155,7 +155,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that a view's requests and updates commute with every permutation.
+    /// Checks that application state `id` has symmetric enabled requests and transitions.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

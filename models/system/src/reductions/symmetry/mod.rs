@@ -6,9 +6,9 @@
 //! * **Condition:** the protocol, the application and the properties commute with each permutation.
 //!   [`Permute`] cannot see arithmetic on ids or their order, so the code may break this.
 //! * **Checked:** after the search, `differences` repeats each step of a process and of the
-//!   application under every permutation. During the search, [`SAME_STEPS`] compares the state
-//!   properties on whole orbits, up to `IMAGES_MAX` states, then on two states per orbit. For one
-//!   orbit in eight, it also compares the transitions.
+//!   application under every permutation. During the search, [`SAME_STEPS`] checks that state
+//!   properties agree across each orbit. After `IMAGES_MAX` states, it compares only two states per
+//!   orbit. For one orbit in eight, it also compares the transitions.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -57,8 +57,8 @@ impl<P> Permutable for P where
 /// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the result
 /// with [`explore`](crate::explore) or on the command line.
 ///
-/// Liveness properties are dropped, because an orbit does not identify which process is starved. A
-/// system that [settles](crate::settle) keeps them, because its search accounts for permutations.
+/// Liveness properties are dropped, because an orbit does not identify which process is starved.
+/// They are kept under [partial synchrony](crate::settle), whose search tracks permutations.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,
@@ -132,8 +132,8 @@ where
         permutations,
         ..
     } = system.symmetry();
-    // Stop comparing once the budget is used up, unless a mismatch was found. In that case, the
-    // replay of the counterexample must detect the mismatch again.
+    // Stop after `IMAGES_MAX` comparisons. Keep going if a mismatch was found, because replaying
+    // the counterexample must detect that mismatch again.
     if compared.load(Relaxed) > IMAGES_MAX && !differs.load(Relaxed) {
         return true;
     }
@@ -185,7 +185,6 @@ where
         }
     }
 
-    /// A permuted copy of `state`, which may equal `state`.
     fn another(&self, state: &SystemState<P, A>) -> SystemState<P, A> {
         self.typed(&self.on_ids().another(&self.ids_of(state)))
     }
@@ -197,8 +196,8 @@ where
     }
 }
 
-/// Permutes the process ids in `process`. Consecutive messages that wait for a flush are then
-/// sorted by receiver, to match the order of a broadcast. Sorting is sound because no network
+/// Permutes the process ids in `process`. Among the effects that await a disk flush, consecutive
+/// sends are then sorted by receiver, as in a broadcast. Sorting is sound because no network
 /// preserves the order of messages to different receivers.
 fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Process<P> {
     let receiver = |release: &Release<P>| match release {

@@ -10,8 +10,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Checks that the messages in flight at stabilisation always drain, leaving the actors in one
-    /// of the known `tuples` (states without messages). Returns the reason if they may not.
+    /// Checks that delivering the messages in flight at stabilisation always terminates in one of
+    /// `tuples`, the visited states without their networks. On failure, returns the reason.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -36,8 +36,8 @@ impl Steps {
         ))
     }
 
-    /// Lists every delivery and random choice as a `Reaction`, including their permuted copies. A
-    /// reaction refers to events by their index in the second list.
+    /// Returns a `Reaction` for each delivery and random choice, and for its symmetric variants.
+    /// Also returns the list of events that the reactions refer to by index.
     ///
     /// A step that requests a random choice is treated as if it sent the choice as a message.
     fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {

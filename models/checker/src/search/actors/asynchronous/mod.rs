@@ -2,8 +2,8 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `subsumption`, on `moves` and `bits` | keeps only the states with the most messages |
-//! | `prefix`, on `steps` | drives that search, and evaluates the properties |
+//! | `subsumption` (uses `moves`, `bits`) | keeps only the states with maximal message sets |
+//! | `prefix` (uses `steps`) | drives that search, and evaluates the properties |
 //! | `conditions`, `obligations` | check the conditions of the reductions |
 //! | `runs` | rebuilds and shortens the run to a state |
 

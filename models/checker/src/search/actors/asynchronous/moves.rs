@@ -1,4 +1,4 @@
-//! Caches all steps of an actor by its local state, its inbox and the history.
+//! Caches an actor's enabled steps, keyed by its local state, its inbox and the history variable.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
-/// `close` assumes that it will never reach a fixed point once it has added this many messages.
+/// `Moves::close` gives up on reaching a fixed point after adding this many messages.
 const ANSWERS_MAX: u32 = 4096;
 
 /// The index of a [`Step`] in its [`Space`].
@@ -32,7 +32,7 @@ pub trait Space {
     /// The steps that receive `envelope`, or the steps that need no message if it is `None`.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
-    /// The histories that may follow a step.
+    /// The possible values of the history variable after step `id`.
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
     /// Whether the search may forget a message, because its receiver ignores it from now on.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
@@ -52,8 +52,7 @@ pub struct Move {
 /// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
 struct Menu {
-    /// The messages sent by steps that change neither the local state nor the history, as an index
-    /// into `sets`.
+    /// An index into `Moves::sets`: the messages from steps whose only effect is to send.
     answers: u32,
     moves: Range<u32>,
 }
@@ -150,7 +149,6 @@ impl Moves {
         self.menus[number].clone()
     }
 
-    /// Computes and caches the `Menu` for `self.key`.
     fn learn(&mut self, space: &mut dyn Space, actor: u32) {
         let (key, first) = (std::mem::take(&mut self.key), self.all.len());
         let (from, before, mut answers) = (key[0], key[1], Vec::new());

@@ -11,9 +11,9 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 pub struct Obligations {
-    /// The sets of down actors that some *leads to* property tolerates. The first set is empty.
+    /// The sets of crashed actors under which some leads-to property must hold. The first is empty.
     downs: Vec<Down>,
-    /// The status of the properties for each `TupleId`, combined over all sets in `downs`.
+    /// The status of each trigger and goal, indexed by `TupleId` and OR-ed over all of `downs`.
     tuples: Vec<Goals>,
     /// The properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Evaluates the triggers and goals on a newly found `tuple`. Adds a property to `dropped` if
-    /// crashing a set in `downs` makes its trigger false while its goal is still false.
+    /// Evaluates a new `tuple` (a state without its messages). Adds a property to `dropped` if
+    /// crashing any actor set in `downs` makes the trigger false while the goal is still false.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -59,8 +59,8 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // Deliveries and choices can also happen after stabilisation, so check them with every set
-        // of crashed actors. Check other inputs only with the first set, which is empty.
+        // Deliveries and random choices may still be pending at stabilisation, so check them with
+        // every set of crashed actors. Check other inputs only with `downs[0]`, the empty set.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

@@ -31,10 +31,9 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found for each tuple, or `None` if the model's boundary excludes the tuple.
+    /// The first state found for each `TupleId`, or `None` if `within_boundary` rejects it.
     pub firsts: Vec<Option<Number>>,
-    /// Whether each step has already been recorded for the report. A step has two flags: index 1
-    /// for when it changes the history, and index 0 for when it does not.
+    /// Whether a step is already recorded for the report, indexed as `[step][changes the history]`.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -60,8 +59,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // Ignore the `spent` hint if `distance` guides the search. Such a search stops early, and
-        // only a complete search can verify the hint.
+        // A guided search ignores the user's hint about obsolete (`spent`) messages. It stops
+        // early, and only a complete search can verify that hint.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -138,8 +137,8 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // The boundary rejects this state. Pruning it is sound only if the boundary ignores the
-            // network, which the user has not declared. Accepting a state is always sound.
+            // `within_boundary` rejects this state. Pruning is sound only if that function ignores
+            // the network, and the user has not declared so. Keeping a state is always sound.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
@@ -147,8 +146,8 @@ impl<'a> Prefix<'a> {
     }
 
     /// Tests the `ignore_network` declaration on one state. Removing the messages or crashing
-    /// actors must not affect the boundary or any property without a scope. If nothing is declared,
-    /// only the boundary is tested.
+    /// actors must not affect `within_boundary` or any property that receives the whole state.
+    /// Without the declaration, only `within_boundary` is tested.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -157,8 +156,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
-            // Test the boundary on the largest network so far. If the model is finite only because
-            // its boundary limits the network, this search would otherwise never end.
+            // Test `within_boundary` on the largest network so far. A model may be finite only
+            // because that function limits the network. Without this test, the search never ends.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within

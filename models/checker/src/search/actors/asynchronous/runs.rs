@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Called with `(cache, tuple, target)`. Says whether a run may end in `tuple` instead of `target`.
+/// Given `(cache, new, old)`, says whether a shortened run may end in state `new` instead of `old`.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run under construction: its events so far, and the state that they lead to.
@@ -110,7 +110,7 @@ impl Walk {
 
 impl Prefix<'_> {
     /// Returns a run to state `number`, followed by `last`. The search is not breadth-first, so the
-    /// run may have needless steps. A step is removed if `is_wanted` still accepts the final tuple.
+    /// run may have needless steps. A step is removed if `is_wanted` accepts the new final state.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
@@ -157,9 +157,9 @@ impl Prefix<'_> {
         })
     }
 
-    /// Builds a run that reaches state `number` and continues with `stable`. Shortening the run
-    /// preserves the final states of the running actors. With `is_whole`, it also preserves the
-    /// history and the states of the crashed actors.
+    /// Builds a shortened run to state `number`, followed by the synchronous suffix `stable`.
+    /// Shortening preserves the final states of the running actors. With `is_whole`, it also
+    /// preserves the history and the states of the crashed actors.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

@@ -19,7 +19,7 @@ pub struct Steps {
     histories: HashMap<(Id, StepId), Id>,
     pub uses_spent: bool,
     pub spent: Spent,
-    /// The first delivery or random choice that a bound or the boundary has disabled.
+    /// The first delivery or random choice that a state bound or `within_boundary` disabled.
     pub disabled: Option<Event>,
 }
 
@@ -37,7 +37,7 @@ impl Steps {
         }
     }
 
-    /// Notes that a bound or the boundary has removed a step.
+    /// Records that a state bound or `within_boundary` disabled a step.
     pub fn note_removed(&mut self, mark: Mark, event: Event) {
         self.cache.note(mark, event);
         if matches!(event.1, Input::Deliver(_) | Input::Choose(_)) {
@@ -53,7 +53,7 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // The step is not marked as taken yet, because the boundary may still exclude it.
+            // Do not record `Mark::Taken` yet, because `within_boundary` may still reject the step.
             Some(it) if it.local != from => self.spent.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}

@@ -44,7 +44,7 @@ struct Node {
     /// The offset and the length of the state's message set in [`Subsumption::words`].
     start: u32,
     length: u32,
-    /// Whether the state is still maximal and has not been expanded.
+    /// True until the state is expanded or subsumed.
     is_open: bool,
 }
 
@@ -81,7 +81,7 @@ pub struct Subsumption {
     /// Whether states that differ only in their messages are merged into one, with the union of the
     /// messages. This over-approximates the reachable states.
     pub merges: bool,
-    /// The permutations used for symmetry reduction: those that map the initial `tuple` to itself.
+    /// The permutations for symmetry reduction. Each preserves the initial state, messages aside.
     permutations: Permutations,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
@@ -89,16 +89,16 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// The rank of each local state and history, keyed by its orbit under symmetry. A value's rank
-    /// is one more than the rank of the value from which it was first reached.
+    /// The depth at which each local state or history was first seen: one more than that of its
+    /// predecessor. Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
     ranks: HashMap<u32, u32>,
-    /// The lowest rank comes first, and then the state with the most messages.
+    /// The states to expand, lowest `Antichain::rank` first. Ties go to the one with most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     oldest: Number,
     pub expanded: usize,
     pub progress: Progress,
-    /// This field and the next three describe the *candidate*: the latest successor, in canonical
-    /// form. [`Self::keep`] decides whether to store it.
+    /// `tuple`, `network`, `id` and `cause` hold the successor that `propose` last computed, in
+    /// canonical form. [`Self::keep`] decides whether to store it.
     pub tuple: Tuple,
     pub network: Vec<u32>,
     id: TupleId,
@@ -174,8 +174,8 @@ impl Subsumption {
         is_new
     }
 
-    /// Sets the heuristic distance of the last proposed state. The distance goes into the high bits
-    /// of the rank, so the states nearest to the target are expanded first.
+    /// Sets the heuristic distance of the state that `propose` last computed. The distance fills
+    /// the high bits of `rank`, so the states nearest to the target are expanded first.
     pub fn set_distance(&mut self, distance: u16) {
         let rank = &mut self.antichains[self.id as usize].rank;
         *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
@@ -186,7 +186,7 @@ impl Subsumption {
         &words[node.start as usize..][..node.length as usize]
     }
 
-    /// Sets `self.image` to the candidate's network under the permutation `self.least[at]`.
+    /// Sets `self.image` to the successor's messages, permuted by `self.least[at]`.
     #[inline]
     fn select_image(&mut self, cache: &mut Cache, at: usize) -> Summary {
         if at == 0 {
@@ -236,8 +236,8 @@ impl Subsumption {
         }
     }
 
-    /// Stores the last proposed state, unless a stored state subsumes it. Removes the states that
-    /// the new state subsumes.
+    /// Stores the state that `propose` last computed, unless a stored state subsumes it. Removes
+    /// the states that the new state subsumes.
     pub fn keep(&mut self, space: &mut dyn Space) -> Result<(), Declined> {
         if self.is_subsumed(space.cache()) {
             return Ok(());
@@ -258,7 +258,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // Test for subsumption again if `close` has removed messages that their receivers ignore.
+        // `close` may remove messages that their receivers ignore. If so, retest for subsumption.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }
@@ -316,7 +316,7 @@ impl Subsumption {
         false
     }
 
-    /// Whether the 32-bit positions are about to run out.
+    /// Whether `tuples` or `words` is about to outgrow its `u32` offsets.
     pub fn is_full(&self) -> bool {
         self.tuples.is_full() || self.words.len() > (u32::MAX / 2) as usize
     }

@@ -36,7 +36,7 @@ pub fn explore_actors<A: CheckableActor, C: Sync, H: History>(
         let tables = Tables::default();
         let stepper = || ActorStepper::new(parts, &tables);
         let found = explore_with(model, properties, fairness, settings, &stepper);
-        // If the model panicked, fall through to the general search. `ActorStepper` reorders the
+        // If the model panicked, search again with `explore_model`. `ActorStepper` reorders the
         // actions, so it cannot report which action caused the panic.
         if found.panic.is_none() {
             return found;

@@ -45,15 +45,15 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     parts: Mirrors<A, H>,
     /// The cached outcome for each local state, history and input. `None` means no step.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
-    /// The range of each local state's actions in `listed`. The crash or recovery comes first.
+    /// For each local state, the range of its actions in `listed`. A crash or recovery comes first.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
     classes: HashMap<Input, Option<ClassName>>,
-    /// The state that properties read.
+    /// A reusable state, decoded from interned ids, on which properties are evaluated.
     typed: Option<Typed<A, H>>,
     /// The successor that is being built.
     next: Vec<Id>,
-    /// The candidate states, each stored as its length followed by its ids.
+    /// The successors reported to the search, each stored as its length followed by its ids.
     candidates: Vec<Id>,
 }
 

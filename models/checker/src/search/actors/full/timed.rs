@@ -1,6 +1,5 @@
-//! Checks liveness with timer durations for models that cannot use subsumption. The search visits
-//! every state before stabilisation. Wherever the system can stabilise, it passes the state and its
-//! messages to `stable::timed`.
+//! Checks liveness with timer durations, without state-space reduction. The search visits every
+//! state before stabilisation, and passes each newly stabilised state to `stable::timed`.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -40,7 +39,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         }
     }
 
-    /// Stores the unstable successors of state `number`, and returns the stable successors.
+    /// Returns the successors of state `number` that have stabilised, and stores the others.
     fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
         let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
         self.model.actions(&state, &mut actions);
@@ -122,8 +121,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // To check safety in runs without a client, also select the extra last entry of
-            // `plan.goals`, which exists for those runs.
+            // The index `own.end` selects an extra entry of `plan.goals`, which has no liveness
+            // goal. That entry checks safety after stabilisation in runs without a client.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -171,8 +170,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
 /// Runs the unreduced search on a model with timer durations. Returns `None` if the model has no
 /// durations, or if no property needs them.
 ///
-/// [`Liveness`](crate::Liveness) properties go to the timed search, which handles deadlines and
-/// worst-case times. The other properties go to the general search.
+/// This module's `search` checks the [`Liveness`](crate::Liveness) properties, with their deadlines
+/// and worst-case times. `explore_model` checks the other properties.
 pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -204,7 +203,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         parts,
         facts: Facts::default(),
     };
-    // A safety property that holds so far must also be checked after stabilisation.
+    // The safety properties in `model.throughout` must also be checked after stabilisation.
     let unfinished =
         (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
     own.extend(unfinished.map(|it| it.property));
@@ -218,8 +217,8 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // Fall back to the general search, which can report a panic with its run. It does not
-            // check deadlines, so a `Liveness` property that passes there stays undecided.
+            // Fall back to `explore_model`, which can report the run that led to a panic. It
+            // ignores deadlines, so a `Liveness` property that passes there stays undecided.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

@@ -35,7 +35,7 @@ pub struct Group {
     inverses: Vec<Permutation>,
     products: Vec<Permutation>,
     pub generators: Vec<Generator>,
-    /// The first evidence that the actors are not interchangeable.
+    /// A description of the first symmetry violation found.
     fault: OnceLock<String>,
     /// Whether the symmetry check has covered only a sample of the states.
     pub is_sampled: AtomicBool,

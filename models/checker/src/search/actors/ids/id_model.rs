@@ -15,7 +15,7 @@ use crate::search::synchronous::Mask;
 /// [`super::network`] defines the layout.
 pub type Tuple = SmallVec<[Id; 16]>;
 
-/// The local states of a tuple.
+/// The ids of the actors' local states in a `Tuple`.
 pub fn locals(tuple: &[Id]) -> &[Id] {
     &tuple[LOCALS..]
 }
@@ -34,17 +34,17 @@ pub enum Part {
 pub enum Input {
     /// The delivery of the envelope with this id.
     Deliver(Id),
-    /// `Timeout` and `Choose` hold the id of an action.
+    /// A timer firing, identified by the id of its action.
     Timeout(Id),
     Choose(Id),
     /// A crash, and then the recovery.
     Restart,
 }
 
-/// An actor with its input.
+/// An actor's index, and an input to that actor.
 pub type Event = (usize, Input);
 
-/// The result of an actor's step, which does not depend on the history or on other actors.
+/// The result of an actor's step. It depends only on that actor's local state and input.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct Outcome {
     pub local: Id,
@@ -60,7 +60,7 @@ pub struct Outcome {
     pub violated: Mask,
 }
 
-/// A call of `record_msg_in` or `record_msg_out`.
+/// A history update: one call of Stateright's `record_msg_in` or `record_msg_out`.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Record {
     pub envelope: Id,
@@ -68,7 +68,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// Lists the calls that one step makes: first for the received message, then for each sent one.
+    /// Lists a step's history updates: first for the received message, then for each sent one.
     pub fn all(input: Input, sent: &[Id]) -> impl Iterator<Item = Self> {
         let received = match input {
             Input::Deliver(envelope) => Some((envelope, true)),
@@ -111,9 +111,9 @@ pub trait IdModel: Send {
     fn fork(&self) -> Box<dyn IdModel>;
     /// Makes the values that other threads have interned visible to this thread.
     fn update(&mut self);
-    /// The initial tuple and envelopes.
+    /// The initial state, as a `Tuple` and the envelopes in flight.
     fn initial(&self) -> (&[Id], &[Id]);
-    /// The timeouts and the random choices of a local state.
+    /// The timeouts and random choices that are enabled in the local state `local`.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
     /// Returns `None` if the model takes no step. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
@@ -137,7 +137,7 @@ pub trait IdModel: Send {
     fn owner(&self, timeout: Id) -> usize;
     /// The sender and the receiver of `envelope`.
     fn link(&self, envelope: Id) -> (usize, usize);
-    /// The timeouts of a local state with their ranges, if timers have durations.
+    /// Each timer that is set in `local`, with its range of durations, if timers have durations.
     fn spans(&mut self, local: Id) -> Vec<(Id, Span)>;
 
     fn is_postponed(&self, timeout: Id) -> bool;

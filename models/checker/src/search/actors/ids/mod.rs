@@ -38,7 +38,7 @@ use table::Id;
 struct Steps {
     /// The cached outcome for each local state and input. `None` means no step.
     known: HashMap<(Id, Input), Option<Arc<Outcome>>>,
-    /// The distinct outcomes, which are interned because most steps share an outcome.
+    /// Interns the outcomes, because many steps have equal ones.
     outcomes: HashSet<Arc<Outcome>>,
 }
 
@@ -51,7 +51,7 @@ pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
     &mut list[index as usize]
 }
 
-/// One thread's cached access to a model. Each new result is checked for symmetry.
+/// One thread's cache of calls to the model. Checks that new results respect the declared symmetry.
 pub struct Cache {
     pub model: Box<dyn IdModel>,
     pub group: Arc<Group>,
@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread, sharing the interned values. Among the state properties
-    /// with a scope, the new cache evaluates only those in `wanted`.
+    /// Returns a cache for another thread, sharing the interned values. `wanted` selects the scoped
+    /// properties (those that declare what they read) for the new cache to evaluate.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -165,7 +165,7 @@ impl Cache {
         (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
-    /// Records the use of a timer, or the effect of a restriction, for the report.
+    /// Records for the report that a step was taken, pending or blocked.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
         // Record a timeout under every permutation. A timer may contain an actor's id, and the
         // symmetry reduction would otherwise hide some of those timers from the report.

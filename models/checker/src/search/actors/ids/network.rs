@@ -11,7 +11,7 @@ use stateright::actor::Network;
 use super::table::Id;
 
 pub const HISTORY: usize = 0;
-/// Only a duplicating network records the last delivery.
+/// The index of the last delivered envelope, which only a duplicating network records.
 pub const LAST_DELIVERED: usize = 1;
 pub const LOCALS: usize = 2;
 pub const NONE: Id = Id::MAX;

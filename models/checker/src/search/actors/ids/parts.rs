@@ -23,7 +23,7 @@ pub struct Local<A: Actor> {
     pub is_crashed: bool,
     pub choices: RandomChoices<A::Random>,
     pub storage: Option<A::Storage>,
-    /// The range of each timer, sorted by timer. Empty unless the timers have durations.
+    /// The minimum and maximum duration of each timer, sorted by timer. Empty in an untimed model.
     pub spans: Vec<(A::Timer, Span)>,
 }
 
@@ -77,7 +77,7 @@ pub struct Mirrors<A: Actor, H> {
     /// The results of [`Local::actions`].
     pub actions: Mirror<Action<A>>,
     pub network: Kind,
-    /// The position of a state's first envelope.
+    /// The index at which the envelopes begin in a state's list of ids.
     pub in_flight: usize,
 }
 
@@ -117,7 +117,8 @@ impl<A: Actor, H: History> Mirrors<A, H> {
         (self.network).send(state, self.in_flight, envelope, |it| self.rank(it));
     }
 
-    /// Lists every message copy. Stateright's `iter_all` never terminates on an ordered network.
+    /// Lists the messages in flight, including duplicates. Avoids Stateright's `iter_all`, which
+    /// never terminates on an ordered network.
     pub fn copies(&mut self, network: &Network<A::Msg>) -> Vec<Id> {
         let mut ids = Vec::new();
         let mut add =

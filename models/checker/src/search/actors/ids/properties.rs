@@ -1,5 +1,6 @@
-//! Evaluates properties on interned states. A property with a scope consists of clauses, each of
-//! which reads a small part of the state. Their results are cached for each distinct argument.
+//! Evaluates properties on interned states. A *scoped* property is split into clauses. Each clause
+//! reads a small part of the state, such as a *view* (a projection of one actor's state). Clause
+//! results are cached by argument.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use crate::search::actors::model::scopes::Clause;
 use crate::search::erased::ErasedState;
 use crate::search::synchronous::{Mask, each};
 
-/// The properties of a check, without their types.
+/// The type-erased properties of a check.
 #[derive(Clone)]
 pub struct Properties {
     pub names: Vec<&'static str>,
@@ -24,32 +25,32 @@ pub struct Properties {
     pub liveness: Vec<&'static str>,
     /// Each clause, paired with the bit of the property that it belongs to.
     pub clauses: Vec<(Mask, Clause)>,
-    /// The state properties without a scope, which must be evaluated on whole states.
+    /// The state properties that are not split into clauses, and so must read whole states.
     pub unscoped: Mask,
 }
 
-/// The id of a class of local states that no clause can tell apart, under any permutation.
+/// Identifies an equivalence class of actor states: those that look the same to every clause, under
+/// every permutation of the actors.
 type Class = u32;
 
 pub struct Views {
-    /// The clauses that read a view of an actor. The clauses in `of_history` read only the history.
+    /// The clauses that read part of an actor's state.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
     /// For each [`Clause::Every`], its index in `of_actors` and the bit of its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// For each local state, the id of its views and the id of its class.
+    /// For each actor state, its id in `values` and its `Class`. Both are computed on first use.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// For each class, one id into `values` per permutation: the views of the permuted state.
+    /// Maps a `Class` and a permutation to the id in `values` of the permuted state's projections.
     classes: Lists,
-    /// `histories`, `actors` and `pairs` cache the results of the `History`, `Actor` and `Pair`
-    /// clauses. Each result is the mask of the properties that have a matching clause.
+    /// This field and the next three cache the results of the `History`, `Actor`, `Pair` and
+    /// `Joint` clauses. A result has a bit for each property with a clause that is true.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
-    /// Caches the results of the `Joint` clauses, keyed by every actor's class and the history.
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Caches whether a class satisfies a [`Clause::Every`], keyed by class and clause index.
+    /// Caches the result of each [`Clause::Every`], keyed by `Class` and index in `of_actors`.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -84,7 +85,6 @@ impl Views {
     }
 }
 
-/// Returns the properties that have a clause for which `shows(index, clause)` is true.
 fn shown(clauses: &[(Mask, Clause)], shows: impl Fn(usize, &Clause) -> bool) -> Mask {
     let shown = clauses
         .iter()
@@ -207,7 +207,7 @@ impl Cache {
         })
     }
 
-    /// Returns the scoped properties for which `tuple` is an example or a counterexample.
+    /// Returns the properties with a clause that makes state `tuple` an example or counterexample.
     ///
     /// A clause may be skipped if its arguments are the same as in the predecessor `before`. Pass
     /// an empty `before` to evaluate every clause.
@@ -251,7 +251,8 @@ impl Cache {
         shown
     }
 
-    /// Calls [`IdModel::judge`](super::IdModel::judge) for the properties without a scope.
+    /// Evaluates the `open` properties that read whole states. Returns whether the state is within
+    /// the model's boundary, and the properties for which it is an example or a counterexample.
     pub fn judge(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -260,8 +261,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // Skip the symmetry check if there is no property to evaluate and the state is within the
-        // boundary. Even if a permuted copy is outside, treating it as inside only adds states.
+        // Skip the symmetry check if no property is `open` and the state is within the boundary
+        // (`own.0`). A permuted copy may be outside, but treating it as inside only adds states.
         if open == 0 && own.0 {
             return own;
         }
@@ -287,7 +288,7 @@ impl Cache {
         own
     }
 
-    /// Evaluates the goals on `running`, a tuple with `NONE` for each actor that is down.
+    /// Evaluates the liveness goals in the state `running`, where crashed actors have id `NONE`.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
         for by in self.compared() {

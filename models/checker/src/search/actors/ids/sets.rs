@@ -1,4 +1,4 @@
-//! Interns sets of local states and sets of histories. The search by rounds puts a set's id in
+//! Interns sets of actor states and sets of histories. The search in `rounds` puts a set's id in
 //! place of a single value's id, to represent many states at once.
 
 use std::hash::{BuildHasher, Hash, Hasher};
@@ -34,12 +34,12 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Maps a local state or a set to the list of its members' classes, as an index into `classes`.
+    /// Maps a set of actor states (or one state) to its list of equivalence classes in `classes`.
+    /// Two states are equivalent if no property can distinguish them.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// `histories`, `actors` and `pairs` cache the results of the `History`, `Actor` and `Pair`
-    /// clauses over whole sets. In a key, an `Id` is a set of histories and a `u32` indexes
-    /// `classes`.
+    /// The next three maps cache the results of `Clause::History`, `Actor` and `Pair` on sets. In a
+    /// key, an `Id` is a set of histories and a `u32` indexes `classes`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -128,8 +128,8 @@ impl Cache {
         })
     }
 
-    /// Evaluates the scoped properties on a tuple of sets. A property is returned if picking one
-    /// member from each set can give an example or a counterexample. `Joint` clauses are skipped.
+    /// `tuple` holds a set of histories and a set of states per actor. Returns the properties for
+    /// which one member of each set can form an example or a counterexample. Skips `Clause::Joint`.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

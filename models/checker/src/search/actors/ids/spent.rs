@@ -15,9 +15,9 @@ use crate::search::actors::Declined;
 
 #[derive(Default)]
 pub struct Spent {
-    /// Whether each pair of a local state and an envelope is declared spent.
+    /// Caches the model's `is_spent` for each `(local state, envelope)`.
     is_declared: HashMap<(Id, Id), bool>,
-    /// The pairs that are declared spent, in the order in which the search has met them.
+    /// The keys for which `is_declared` is true, in order of discovery.
     pairs: Vec<(Id, Id)>,
     /// The successors of each local state, each with an event that leads to it.
     successors: Vec<Vec<(Id, Event)>>,

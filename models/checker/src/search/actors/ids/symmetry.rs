@@ -4,8 +4,8 @@
 //!   needs only one of them.
 //! * **Condition:** renaming is a group action, and every function of the model commutes with it.
 //! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
-//!   Functions that read all actors at once are only sampled beyond a [limit](COMPARISONS_MAX).
-//!   `spent` has its own check.
+//!   Functions of the whole state are checked up to a [limit](COMPARISONS_MAX), and then sampled.
+//!   The `spent` predicate, which identifies obsolete messages, is checked separately.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -32,30 +32,29 @@ const SAMPLE_EVERY: usize = 256;
 
 pub type Permutations = SmallVec<[Permutation; 24]>;
 
-/// The image of each value under each generator.
+/// The result of permuting each value by each generator of the symmetry group.
 type Renamed = HashMap<(Part, Id, Permutation), Id>;
 
-/// A local state and an input, with the outcome.
+/// An actor's step, as `((local state, input), outcome)`.
 pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// Locates each value as `(first, by)`: its orbit begins at `images[first]`, and permuting that
-    /// first entry with `by` gives the value. Indexed by [`table`] and then by id.
+    /// `places[table(part, id)][id]` is `(first, by)`. The value's orbit begins at `images[first]`,
+    /// and permuting that entry with `by` gives the value.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
     /// The cache of renamed values, which all threads share.
     renamed: Arc<Mutex<Renamed>>,
-    /// The number of calls of [`Cache::compared`].
+    /// The number of states that were candidates for a symmetry check, including skipped ones.
     tuples: usize,
-    /// The timeouts that `Cache::note` has already recorded, each with its mark.
+    /// The timeout events that `Cache::note` has already recorded for the report.
     pub noted: HashSet<(Mark, Input)>,
 }
 
-/// Returns the index into `Orbits::places`. Each [`Part`] has one table for values and one for
-/// sets.
+/// Selects a table of `Orbits::places`. Single values and sets of values have separate tables.
 #[inline]
 fn table(part: Part, id: Id) -> usize {
     2 * part as usize + usize::from(id >= SET)
@@ -103,7 +102,7 @@ impl Cache {
         (first, IDENTITY)
     }
 
-    /// Returns the orbit of `id`, and the permutation that maps the orbit's first value to `id`.
+    /// Returns the start of `id`'s orbit in `images`, and the permutation from that entry to `id`.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let known = self.orbits.places[table(part, id)]
@@ -161,8 +160,8 @@ impl Cache {
         })
     }
 
-    /// Keeps only the permutations in `among` that make `tuple` canonical. The canonical form has
-    /// the lexicographically smallest hashes, with the actors in `down` sorted last.
+    /// Keeps the permutations in `among` that map `tuple` (local states and history) to canonical
+    /// form. That form has the lexicographically smallest hashes, with the `down` actors last.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -189,8 +188,7 @@ impl Cache {
         }
     }
 
-    /// Returns the permutations with which to check the symmetry of the next state. The range is
-    /// empty if sampling skips that state.
+    /// Returns the permutations for one state's symmetry check, or none if sampling skips it.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -216,7 +214,7 @@ impl Cache {
         image
     }
 
-    /// Computes a step and all of its images, and checks that their outcomes are symmetric.
+    /// Computes a step under every permutation, and checks that the outcomes are symmetric.
     pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<[KnownStep; 6]> {
         let mut all = SmallVec::<[KnownStep; 6]>::new();
         for by in self.group.all() {
@@ -254,7 +252,7 @@ impl Cache {
         own
     }
 
-    /// Whether `timeout` may fire in `running`, a tuple with `NONE` for each actor that is down.
+    /// Whether `timeout` may fire in the state `running`, in which each down actor is `NONE`.
     pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;

@@ -10,10 +10,10 @@ use super::parts::Mirrors;
 use super::table::Id;
 use crate::search::actors::model::types::History;
 
-/// A typed state that is edited in place, because consecutive states of a search differ little.
+/// A reusable `ActorModelState`. It is edited in place, because consecutive states differ little.
 pub struct Typed<A: Actor, H> {
     state: ActorModelState<A, H>,
-    /// The ids of `state`.
+    /// `state`, encoded as the ids of its interned parts.
     ids: Vec<Id>,
     /// A placeholder for `state` while `lend` has moved it out.
     stand_in: Option<ActorModelState<A, H>>,
@@ -57,7 +57,7 @@ impl<A: Actor, H: History> Typed<A, H> {
         &self.state
     }
 
-    /// Passes the typed state for `ids` to `read`, which must return that state unchanged.
+    /// Decodes `ids` and moves the state into `read`, which must return it unchanged.
     pub fn lend<T>(
         &mut self,
         parts: &Mirrors<A, H>,

@@ -33,7 +33,7 @@ pub struct TypedModel<A: CheckableActor, C, H: History> {
     pub model: PartialSynchrony<A, C, H>,
     properties: Vec<Property<PartialSynchrony<A, C, H>>>,
     parts: Mirrors<A, H>,
-    /// The typed state on which unscoped properties are evaluated.
+    /// A state decoded from ids, for evaluating the properties that do not declare what they read.
     judged: Option<Typed<A, H>>,
     initial: (Vec<Id>, Vec<Id>),
 }
@@ -141,8 +141,8 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         }
     }
 
-    /// Calls the handler of an input, as `ActorModel::next_state` does for a whole state. Returns
-    /// the local state before the handler's commands take effect.
+    /// Calls the actor's handler for `input`, as `ActorModel::next_state` does. Returns the new
+    /// local state, without applying the commands in `out`.
     fn handle(&self, local: Id, input: Input, out: &mut Out<A>) -> Option<Cow<'_, Local<A>>> {
         let (model, old) = (&self.model.model, self.parts.locals.get(local));
         let (id, actor) = (old.actor.into(), &model.actors[old.actor]);
@@ -186,7 +186,6 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Some(next)
     }
 
-    /// Returns the history after `record`, or `None` if that history equals `before`.
     fn changed(&self, before: &H, record: Record) -> Option<H> {
         let model = &self.model.model;
         let &Envelope { src, dst, ref msg } = self.parts.envelopes.get(record.envelope);

@@ -15,7 +15,7 @@ use crate::search::actors::model::span::{Span, Ticks};
 pub struct Durations {
     pub resolution: Duration,
     pub orders_links: bool,
-    /// The error message for the first unusable duration that a step has set.
+    /// The first error about a timer that cannot be modelled, such as one with zero duration.
     refusal: Arc<OnceLock<String>>,
 }
 
@@ -46,8 +46,8 @@ impl Durations {
         Duration::from_nanos_u128(nanoseconds.min(Duration::MAX.as_nanos()))
     }
 
-    /// Converts a timer's range to ticks. An empty range means its start, as it does for
-    /// `stateright::actor::spawn`.
+    /// Converts a timer's range of durations to ticks. An empty range means exactly `range.start`,
+    /// as in `stateright::actor::spawn`.
     ///
     /// An unsupported duration is recorded as an error in `refusal`. It is then rounded to a
     /// supported one, so that the step can still be taken.
@@ -80,7 +80,7 @@ impl Durations {
 /// A pending timer.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Clock {
-    /// The range with which the timer was set.
+    /// The minimum and maximum duration with which the timer was set.
     pub span: Span,
     /// The remaining time, which counts down only after stabilisation.
     pub left: Span,
@@ -92,17 +92,17 @@ impl Clock {
     }
 }
 
-/// The client of a liveness property, after stabilisation.
+/// A client that periodically sends the requests of a liveness property once the network is stable.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Client {
     /// The index of the liveness property that the client belongs to.
     pub property: usize,
-    /// A bit for each envelope that the client has sent at this instant. Cleared once all are sent.
+    /// A bit mask of the requests already sent in the current batch. Cleared once all are sent.
     pub sent: u64,
     pub clock: Clock,
 }
 
-/// The part of a state that only a model with durations has.
+/// The timing part of a state. It exists only if the model's timers have durations.
 #[derive(Clone, Debug, Hash, PartialEq)]
 pub struct Clocks<T> {
     pub timers: BTreeMap<(Id, T), Clock>,
@@ -110,8 +110,8 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// Measures a run in ticks since stabilisation, without affecting any step. Equality and hashing
-/// ignore the stopwatch, because otherwise no run could revisit a state.
+/// Counts the ticks since the global stabilisation time, without affecting any step. Equality and
+/// hashing ignore the stopwatch, because otherwise no run could revisit a state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,

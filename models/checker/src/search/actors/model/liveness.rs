@@ -26,7 +26,7 @@ pub struct Liveness<A: Actor> {
     pub(in crate::search::actors) name: &'static str,
     pub(in crate::search::actors) trigger: Option<OnRunning<A>>,
     pub(in crate::search::actors) goal: OnRunning<A>,
-    /// The sorted sets of actors that may stay down. The first is empty.
+    /// The sets of actors that may stay down together. Each set is sorted, and `down[0]` is empty.
     pub(in crate::search::actors) down: Vec<Vec<Id>>,
     /// Whether the user passed an empty list of actors to `tolerating` or `tolerating_together`.
     pub(in crate::search::actors) tolerates_nobody: bool,
@@ -58,7 +58,7 @@ impl<A: Actor> Liveness<A> {
 
     /// Whenever the trigger is true, the goal is true in that state or a later one. The trigger
     /// must stay true until the goal is reached, even across crashes. Otherwise only the full
-    /// search can decide the property.
+    /// (unreduced) search can decide the property.
     pub fn leads_to(
         name: &'static str,
         trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
@@ -71,7 +71,7 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
-    /// all actors recover. If `actors` is empty in every call, the verdict is vacuous.
+    /// all actors recover. If no call lists any actor, the property is reported as vacuous.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -121,10 +121,10 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Gives the runs of this property a client, so that the goal can require new work. The client
-    /// first sends these envelopes at most `interval` after stabilisation, and then again at that
-    /// interval. The envelopes arrive in any order. Each waits until the messages caused by the
-    /// previous envelope have arrived. This needs
+    /// Adds a client to this property's runs, so that the goal can require new requests to be
+    /// served. The client sends `envelopes` within `interval` of stabilisation, and resends them
+    /// every `interval`. The envelopes arrive in any order, but each arrives only after all
+    /// messages caused by the previous one. Requires
     /// [`with_durations`](crate::ModelCheck::with_durations).
     ///
     /// # Panics
@@ -149,15 +149,15 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Declares a known limit of the protocol. The check then passes only if it finds a violation.
+    /// Declares that the protocol violates this property. The check then must find a violation.
     pub fn expected_to_fail(mut self) -> Self {
         self.expected = false;
         self
     }
 }
 
-/// Makes the [`Liveness`] properties of one type of actor, so that their closures need no
-/// annotations: see [`with_liveness`](crate::ModelCheck::with_liveness).
+/// Builds [`Liveness`] properties for the actor type `A`, so that their closures need no type
+/// annotations. See [`with_liveness`](crate::ModelCheck::with_liveness).
 #[derive_where(Clone, Copy, Debug)]
 pub struct LivenessOf<A>(pub(crate) PhantomData<A>);
 

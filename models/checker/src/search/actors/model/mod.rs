@@ -1,7 +1,6 @@
 //! Defines partial synchrony as a model that wraps an `ActorModel` and takes its steps.
 //!
-//! The full search and the Explorers run this model. The reduced searches replay their results in
-//! it.
+//! The full search and the web UIs run this model. Reduced searches use it to replay their traces.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -52,11 +51,11 @@ type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + 
 pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) model: Arc<ActorModel<A, C, H>>,
     pub(crate) bounds: Vec<OnValue<A::State>>,
-    /// The timers that start at stabilisation, with their names.
+    /// Named predicates that select the timers that cannot fire before stabilisation.
     pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
     pub(crate) due: Vec<IsDue<A>>,
     pub(crate) spent: Vec<IsSpent<A>>,
-    /// Sorted and disjoint sets of actors.
+    /// The sets of symmetric actors. The sets are sorted and disjoint.
     pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
     /// The safety properties that also cover the runs after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
@@ -74,8 +73,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether to omit needless `Drop` actions. A drop is still offered if a step would leave the
-    /// boundary, or if the message could arrive after stabilisation.
+    /// Whether to omit needless `Drop` actions. A drop is kept if another action would violate
+    /// `within_boundary`, or if the message could arrive after stabilisation.
     omits_drops: bool,
 }
 
@@ -89,9 +88,9 @@ pub struct Phased<S, T> {
     pub(crate) has_history: bool,
     /// The timers that have fired in this round.
     fired: BTreeSet<(Id, T)>,
-    /// Whether each obligation has been triggered and still awaits its goal.
+    /// For each (trigger, goal) pair in `obligations`, whether a trigger still awaits the goal.
     pending: Vec<bool>,
-    /// The name of the property whose client runs.
+    /// The liveness property whose client (`Liveness::with_client`) is active in this run.
     client: Option<&'static str>,
     /// The clocks of the timers, or `None` if timers have no durations.
     pub(super) clocks: Option<Box<Clocks<T>>>,
@@ -182,13 +181,13 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The `ActorModel` that takes every step.
+    /// The wrapped `ActorModel`.
     pub fn actor_model(&self) -> &ActorModel<A, C, H> {
         &self.model
     }
 
-    /// Returns the model without the runs that a search does not need. `stabilises` says whether
-    /// the search needs stabilisation, and `hides_network` says that no property reads the network.
+    /// Returns a copy that omits needless runs. Set `stabilises` if the search needs runs that
+    /// stabilise, and `hides_network` if no property reads the network.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -214,7 +213,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether any of `actions` leaves the model's own boundary, which may read the network.
+    /// Whether any action violates the wrapped `within_boundary`, which may read the network.
     fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
         let mut steps = actions
             .iter()
@@ -269,8 +268,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // Also offer a stabilisation without a client, for the properties of the wrapped
-        // `ActorModel`. Those properties apply only if no actor is down.
+        // The wrapped `ActorModel`'s properties need a `Stabilise` action with `client: None`. They
+        // apply only if no actor is down.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -287,8 +286,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns the timers that are due and whose timeout has an effect. The list includes timers
-    /// that have already fired in this round.
+    /// Returns the set timers that pass `is_due` and whose timeout has an effect, including those
+    /// already in `state.fired`.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {
@@ -449,7 +448,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
         }
         let is_postponed = |it: &mut Action<A>| matches!(it, ActorModelAction::Timeout(_, timer) if self.is_postponed(timer));
         (own.extract_if(.., is_postponed)).for_each(|it| self.note(Mark::Postponed, &it));
-        // The Explorers list the actions in this order, and drops are the least interesting.
+        // Put drops last, because the web UIs keep this order and drops are the least interesting.
         let (mut drops, others): (Vec<_>, Vec<_>) =
             (own.into_iter()).partition(|action| matches!(action, ActorModelAction::Drop(_)));
         if self.omits_drops && !drops.is_empty() && !self.meets_boundary(&state.actors, &others) {

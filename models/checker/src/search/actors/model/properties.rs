@@ -48,8 +48,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// Registers the `added` obligations, and returns a leads-to condition for them: an obligation
-    /// that is pending while `applies` holds must eventually reach its goal.
+    /// Registers the `added` (trigger, goal) pairs and returns their leads-to condition: if a
+    /// trigger awaits its goal while `applies` holds, then the goal must eventually hold.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,
@@ -64,7 +64,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         )
     }
 
-    /// Adds a liveness property to the model, and returns it as a property of the model.
+    /// Registers `liveness`, and converts it to a `Property`.
     #[track_caller]
     pub(crate) fn add(&mut self, liveness: Liveness<A>) -> Property<Self> {
         let Liveness {
@@ -243,7 +243,7 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         added.iter().cloned().chain(defaults).map(lifted).collect()
     }
 
-    /// Replaces the assumption about timer rounds in the result of [`Self::fairness`]. Durations
+    /// Replaces the `ROUNDS` assumption in `fairness` when timers have durations. The durations
     /// decide which timer fires, so fairness only has to ensure that time keeps passing.
     pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
         for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {

@@ -12,12 +12,12 @@ use stateright::{Rewrite, RewritePlan};
 pub struct IdPermutation(pub(crate) Vec<usize>);
 
 impl IdPermutation {
-    /// The image of an id. An id without an actor maps to itself.
+    /// Applies the permutation to `id`. An id without an actor maps to itself.
     pub fn of(&self, id: Id) -> Id {
         self.0.get(usize::from(id)).map_or(id, |to| Id::from(*to))
     }
 
-    /// The image of each actor's id, in the order of the actors.
+    /// The new id of each actor, in the order of the old ids.
     pub fn ids(&self) -> impl ExactSizeIterator<Item = Id> {
         self.0.iter().copied().map(Id::from)
     }
@@ -25,8 +25,8 @@ impl IdPermutation {
 
 pub(crate) type Rename<T> = Arc<dyn Fn(&T, &IdPermutation) -> T + Send + Sync>;
 
-/// Replaces the ids in each type of an actor model, for
-/// [`interchangeable_by`](crate::ModelCheck::interchangeable_by). By default, a type has no ids.
+/// The functions that rename actor ids in a model's states, messages and other values, for
+/// [`interchangeable_by`](crate::ModelCheck::interchangeable_by). Each defaults to the identity.
 #[derive_where(Clone)]
 #[must_use = "pass it to `ModelCheck::interchangeable_by`"]
 pub struct Renaming<A: Actor, H> {

@@ -1,4 +1,5 @@
-//! Records which steps the restrictions of a model remove, and which timers fire.
+//! Records which timers fire, and which steps are removed by a model's *restrictions*: its bounds
+//! on actor states, `within_boundary`, `postpone` and `due`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -13,21 +14,24 @@ use super::{Liveness, PartialSynchrony};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::lock;
 
-/// What has happened to a step.
+/// How the search treated a step.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub enum Mark {
-    /// The step was taken before stabilisation, and changed an actor's state or the history.
-    /// `Taken` marks a step that need not have changed either.
+    /// Taken before stabilisation, and changed an actor's state or the history.
     Changed,
+    /// Taken before stabilisation, possibly without effect.
     Taken,
-    /// The step was removed by a bound, by the boundary (`Outside`) or by `postpone` (`Postponed`).
+    /// Removed by a bound on the actor's state.
     Disabled,
+    /// Removed by `within_boundary`.
     Outside,
+    /// Removed by `postpone`.
     Postponed,
-    /// The last three marks describe a timer after stabilisation: it was set (`Pending`), it fired
-    /// (`TakenLater`), or the `due` predicate blocked it (`HeldBack`).
+    /// The timer was pending after stabilisation.
     Pending,
+    /// The timer fired after stabilisation.
     TakenLater,
+    /// The `due` predicate blocked the timer after stabilisation.
     HeldBack,
 }
 
@@ -39,31 +43,32 @@ impl Mark {
 
 #[derive_where(Default)]
 pub struct Tally<T> {
-    /// The marks of each timer.
+    /// A bit set of `Mark`s for each timer.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// The kinds of steps removed by the bounds (index 0) and by the boundary (index 1).
+    /// The kinds of steps that were marked `Disabled` (index 0) and `Outside` (index 1).
     removed: Mutex<[BTreeSet<String>; 2]>,
     has_changed: AtomicBool,
-    /// The sets of actors that were down when a run of the full search stabilised.
+    /// The sets of actors that were down at stabilisation. Only the unreduced search records them.
     pub downs: Mutex<BTreeSet<Vec<Id>>>,
     /// The eventually-always properties whose goal was false at some point after stabilisation.
-    /// Only the full search fills this set.
+    /// Only the unreduced search records them.
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
 /// The effects of a model's restrictions on a whole search.
 pub struct Restrictions {
-    /// One sentence of the report for each effect.
+    /// The lines to print in the report, one for each effect.
     pub lines: Vec<String>,
-    /// Whether the restrictions left nothing to check before stabilisation: they removed some
-    /// steps, and no remaining step changes an actor or the history.
+    /// True if steps were removed, and no remaining step before stabilisation changes an actor's
+    /// state or the history.
     pub remove_all: bool,
-    /// The liveness properties for which every list of tolerated actors was empty.
+    /// The liveness properties whose `tolerating` calls were all given an empty list of actors.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties that tolerate a set of crashes which no run has. Valid only after a full
-    /// search.
+    /// The properties that allow a set of actors to stay down, although no run stabilises with that
+    /// set down. Valid only after an unreduced search.
     pub lack_crashes: Vec<&'static str>,
-    /// The properties whose goal is never false. Valid only after a full search without durations.
+    /// The eventually-always properties whose goal is never false after stabilisation. Valid only
+    /// after an unreduced search, and empty if timers have durations.
     pub never_due: Vec<&'static str>,
 }
 
@@ -109,7 +114,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Clears the recorded marks before another search.
     pub(in crate::search::actors) fn forget_marks(&self) {
         (self
             .tally

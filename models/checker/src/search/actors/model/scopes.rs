@@ -31,20 +31,20 @@ fn relation<S: 'static, T: 'static>(
     Arc::new(move |one, other| holds(typed(one), typed(other)))
 }
 
-/// A condition under which an invariant is violated or a witness is reached. Most clauses read an
-/// actor through a *view*, a function that extracts the relevant part of its state.
+/// A condition that violates an invariant or satisfies a reachability property. Each
+/// `Reader<ErasedState>` is a projection: it extracts the relevant part of an actor's state.
 #[derive(Clone)]
 pub enum Clause {
     History(Reader<bool>),
-    /// The view of some actor is in this relation with the history.
+    /// The predicate holds for some actor's projected state and the history.
     Actor(Reader<ErasedState>, Relation),
-    /// The views of two different actors are in this relation.
+    /// The predicate holds for the projected states of two different actors.
     Pair(Reader<ErasedState>, Relation),
-    /// The view of every actor is `true`.
+    /// The function returns `true` for every actor.
     Every(Reader<ErasedState>),
-    /// The views of all actors are in this relation with the history.
+    /// The predicate holds for the list of all actors' projected states and the history.
     Joint(Reader<ErasedState>, Joint),
-    /// An actor's states before and after a step are in this relation.
+    /// The predicate holds for an actor's states before and after a step.
     Step(Relation),
 }
 
@@ -189,16 +189,16 @@ pub struct RoundHints {
     pub history_key: Reader<ErasedState>,
 }
 
-/// What is known about the properties of an `ActorModel`.
+/// Records which parts of a state each property of an `ActorModel` reads.
 #[derive(Clone, Default)]
 pub struct Scopes {
     /// The properties that cannot read the network or the crashes, because their predicates receive
     /// neither.
     pub typed: Vec<&'static str>,
-    /// The clauses of the properties that have a scope.
+    /// The clauses of the properties that declare what they read, each with its property's name.
     pub clauses: Vec<(&'static str, Clause)>,
-    /// Whether the user has called `ignore_network`. That declaration covers the boundary and the
-    /// properties that are not in `typed`.
+    /// True if the user has called `ignore_network`. That call declares that the properties outside
+    /// `typed` and the model's `within_boundary` do not read the network.
     pub is_declared: bool,
     /// The properties that read the network even if `is_declared` is set.
     pub reads_network: Vec<&'static str>,

@@ -11,7 +11,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// The remaining time of a timer that was set at an unknown earlier moment: from 0 to `most`.
+    /// The range left for a timer that has already run for an unknown time: 0 to `most`.
     pub fn begun(self) -> Self {
         Self { least: 0, ..self }
     }

@@ -1,4 +1,4 @@
-//! Measures the times of a run with durations, for reports and to confirm the search's results.
+//! Measures how long a timed run waits for its goals, for reports and to confirm search results.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Updates the stopwatch for a step.
+    /// Updates each liveness property's waiting time after the step from `before` to `next`.
     pub(super) fn measure(&self, before: &State<A, H>, next: &mut State<A, H>) {
         if !next.is_stable || next.clocks.is_none() {
             return;
@@ -39,7 +39,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether liveness property `index` covers the runs through `state`.
+    /// Whether `state` has stabilised with the client and crashes that `liveness[index]` assumes.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable
@@ -75,7 +75,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(self.durations().duration(now).saturating_add(*after))
     }
 
-    /// Each timer of a stable state, with the earliest and the latest time of its expiry.
+    /// Lists each timer with its earliest and latest expiry time. Empty before stabilisation.
     pub(crate) fn expiries<'a>(
         &'a self,
         state: &'a State<A, H>,

@@ -1,7 +1,7 @@
 //! Defines the steps of [`PartialSynchrony`] when its timers have durations.
 //!
-//! Time passes in whole ticks. All bounds are whole ticks and inclusive, so this loses no verdict
-//! and no worst case (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
+//! Time passes in whole ticks. All time bounds are inclusive integers, so this preserves verdicts
+//! and worst-case times (Henzinger, Manna and Pnueli, *What good are digital clocks?*, 1992).
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
-/// The timers that a step sets and does not cancel. If a timer is set twice, the last range wins.
+/// The duration range of each timer that a step sets and does not cancel. The last setting wins.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
 /// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
@@ -55,8 +55,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         next.or_else(|| is_step.then(|| actors.clone()))
     }
 
-    /// Returns the timers that `action` sets, with their ranges. The `ActorModel` discards the
-    /// ranges, so this function calls the handler a second time.
+    /// Returns the timers that `action` sets, with their duration ranges. The `ActorModel` discards
+    /// the ranges, so this function calls the handler a second time.
     fn timers_set_by(
         &self,
         before: &ActorModelState<A, H>,
@@ -172,7 +172,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The interval and the envelopes of a property's client.
+    /// The retry interval and the requests of the client that a liveness property declares, if any.
     pub(in crate::search::actors) fn client_of(
         &self,
         property: usize,
@@ -184,7 +184,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Prepares `clocks` for stabilisation, and starts the client of the property named `client`.
+    /// Prepares `clocks` for stabilisation. `client` names the property whose client should start.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -205,7 +205,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         clocks.stabilise(self.is_timed_from_start);
     }
 
-    /// The client's deliveries to running actors.
     fn requests(&self, state: &State<A, H>, client: Client) -> Vec<Action<A>> {
         let envelopes = self.client_of(client.property).into_iter();
         let is_up = |id: Id| state.actors.crashed.get(usize::from(id)) == Some(&false);

@@ -38,12 +38,13 @@ impl<H: Clone + Debug + Hash + PartialEq + Send + Sync> History for H {}
 
 pub type Action<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
 
-/// Runs an actor in one sampled run. A host has its own state and timer, hidden from properties.
+/// Wraps an actor during a random simulation run, for example to model a slow disk. A host has its
+/// own state and timer, which properties cannot see.
 ///
 /// This trait is public for `quorate-actors`, and may change in any release.
 pub trait Host<A: Actor> {
-    /// Handles an action, or the host's timeout if `action` is `None`. Returns a duration to set
-    /// the host's timer.
+    /// Handles `action`, or the host's own timeout if `action` is `None`. Returning `Some(delay)`
+    /// sets the host's timer.
     fn step(
         &mut self,
         state: &mut Cow<'_, A::State>,

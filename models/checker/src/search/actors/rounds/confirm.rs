@@ -26,7 +26,7 @@ use crate::search::actors::verdicts::findings::Script;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The ordinary search gives up after this many chunks of states.
+/// `Guide::follow` gives up after expanding `CHUNKS_MAX * CHUNK` states.
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
@@ -41,17 +41,17 @@ pub enum Target<'a> {
 /// The flag says whether that step delivers a message from another round.
 type Way = (u16, Option<(Step, bool)>);
 
-/// The paths to a suspected example or counterexample. Each round has a map keyed by [`signature`],
-/// and the last round comes first.
+/// The paths to a suspected example or counterexample. `rounds` lists the last round first. Each
+/// round maps a state's [`signature`] to its distance and next step.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, Way>)>,
     farthest: u16,
 }
 
-/// Returns a lookup key that matches real states with their abstraction in `round`. The history and
-/// the local states of earlier rounds are replaced by their user-defined keys. The result is the
-/// same for every permutation of `tuple`.
+/// Returns a value that is equal for a real state and its abstraction in `round`, even if the
+/// actors are permuted. The user's abstraction (`keys`) is applied to the history, and to each
+/// local state whose round is lower than `round`.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -64,7 +64,7 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Runs the search `own`, and records its paths to `target`. Add the rounds from last to first.
+    /// Searches one round, and records the paths to `target`. Call this for the last round first.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,

@@ -1,4 +1,4 @@
-//! Evaluates the user's round and key functions on ids, and groups values by their keys.
+//! Groups local states and histories by *key*: the user-defined part that later rounds can observe.
 
 use std::sync::Arc;
 
@@ -11,18 +11,18 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// One thread's cache of the user's round and key functions. All clones agree on the ids of keys.
+/// One thread's cache of the results of the `RoundHints` functions. All clones share key ids.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
-    /// The interned keys, each with its actor. The key of a history has no actor.
+    /// The interned `(actor, key)` pairs. The actor is `None` for the key of a history.
     values: Mirror<(Option<usize>, ErasedState)>,
     /// The cached key of each value, indexed by [`Part`] and then by id.
     keys: [Vec<Option<Id>>; 2],
     rounds: Vec<Option<Round>>,
 }
 
-/// Applies `convert` to the history and to each local state of a tuple.
+/// Applies `convert` to the history id and to each local state id in `tuple`.
 pub fn map_tuple(tuple: &[Id], mut convert: impl FnMut(Part, Id) -> Id) -> Tuple {
     let mut result = Tuple::from_slice(&[convert(Part::History, tuple[HISTORY]), NONE]);
     result.extend(locals(tuple).iter().map(|it| convert(Part::Local, *it)));
@@ -54,8 +54,8 @@ impl Keys {
         })
     }
 
-    /// Returns the key of a local state or a history. `id` may also be a set whose members share a
-    /// key.
+    /// Returns the key of a local state or a history. If `id` identifies a set of such values, they
+    /// must all have the same key.
     pub fn key(&mut self, cache: &Cache, part: Part, id: Id) -> Id {
         let (id, model) = (cache.first_member(id), &cache.model);
         *at(&mut self.keys[part as usize], id).get_or_insert_with(|| {

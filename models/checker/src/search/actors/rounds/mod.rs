@@ -8,11 +8,10 @@
 //!   (`recording`), and permutations preserve rounds and keys (`keys`). Each is checked in the
 //!   module named.
 //!
-//! A *start* is an abstract state in which a round begins. It has one set of values for each actor
-//! and one for the history. Each set holds all values from earlier rounds with the same
-//! user-defined key. The module `start` searches from there with the `steps` of one round. The keys
-//! reached form the starts of the next round. `pass` drives the rounds, and `confirm` looks for
-//! real runs.
+//! The local states and histories from earlier rounds are grouped by a user-defined *key*. A round
+//! begins in an abstract state, called a *start*, which has one group for each actor and one for
+//! the history. The module `start` explores one round from there. Each combination of keys that it
+//! reaches is a start of the next round. `pass` loops over rounds, and `confirm` finds real runs.
 
 mod confirm;
 mod keys;
@@ -40,9 +39,8 @@ use worker::Worker;
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Searches by rounds, in up to two passes. The first pass is coarser: it merges states that differ
-/// only in their messages. If no real run confirms one of its results, a second pass runs without
-/// merging.
+/// Searches round by round. A first pass merges states that differ only in their messages. If that
+/// pass finds a result that no real run confirms, a second pass runs without merging.
 pub fn search(
     cache: &Cache,
     (plan, hints): (&Plan, &RoundHints),

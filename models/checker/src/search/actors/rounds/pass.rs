@@ -32,13 +32,13 @@ const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
-/// The search gives up after repeating a round this many times, because later rounds are probably
-/// sending it new messages forever.
+/// The search gives up after returning to one round this many times. Later rounds would probably
+/// keep sending new messages to that round forever.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
     findings: Vec<Finding<Script>>,
-    /// The properties whose findings may still change.
+    /// The properties that are still undecided.
     pub open: Mask,
     witnessed: Mask,
     progress: Progress,
@@ -83,8 +83,7 @@ impl Results {
     }
 }
 
-/// A set of abstract states. For each one, `parents` has the index of the start state from which it
-/// was first reached.
+/// A set of abstract states. State `i` was first reached from start state number `parents[i]`.
 #[derive(Default)]
 struct Traced {
     tuples: Lists,
@@ -104,14 +103,14 @@ struct Layer {
     round: Round,
     pool: Vec<Vec<Id>>,
     starts: Traced,
-    /// The states reached, reduced to their user-defined keys. The next round starts from these.
+    /// The states reached, abstracted by the user's key functions. The next round starts from them.
     ends: Traced,
 }
 
 /// The result of searching a round from one start state.
 struct Visit {
     suspected: Mask,
-    /// The states reached, reduced to their user-defined keys. `None` if the search stopped early.
+    /// This search's contribution to `Layer::ends`. `None` if the search stopped early.
     ends: Option<Lists>,
     limit: Option<End>,
     progress: Progress,
@@ -128,7 +127,7 @@ pub struct Pass<'a> {
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
-    /// The properties with a suspected example or counterexample that no real run has confirmed.
+    /// The properties with an abstract example or counterexample that no real run has confirmed.
     unconfirmed: Mask,
     /// For each property, the number of suspected examples or counterexamples in this round.
     suspects: [usize; Mask::BITS as usize],
@@ -261,8 +260,8 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Builds the start states of `round` from the keys that the previous round reached. Each key
-    /// becomes the set of all earlier values with that key. Symmetric duplicates are removed.
+    /// Builds the start states of `round` from the previous round's `ends`, up to symmetry. Each
+    /// user-defined key expands to all actor states or histories of earlier rounds with that key.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -339,9 +338,8 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Searches from a batch of start states in parallel. A bug can make a round huge, so a search
-    /// stops at its first suspected violation. It then also cancels the later searches in the
-    /// batch.
+    /// Runs one search per start state in `batch`, in parallel. A bug can make a round huge, so a
+    /// search that suspects a violation stops, and cancels the searches after it in the batch.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -389,7 +387,7 @@ impl<'a> Pass<'a> {
         })
     }
 
-    /// Merges the states, messages and effects that one thread has found in a round.
+    /// Merges the states, messages and history updates that one thread has found in a round.
     fn absorb(&mut self, steps: RoundSteps<'_>) {
         let (cache, round) = (&mut steps.worker.cache, Some(steps.round));
         for (step, _) in &steps.all {

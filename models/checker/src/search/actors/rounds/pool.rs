@@ -31,12 +31,12 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// The earliest round that reached each local state or history, indexed by [`Part`]. An initial
-    /// value has `None`.
+    /// Maps each local state and each history to the earliest round that reached it, or to `None`
+    /// if it is initial. The array is indexed by [`Part`].
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state per orbit, and whether [`Self::close`] has seen that state.
+    /// One local state per symmetry orbit, and whether [`Self::close`] has processed that state.
     orbits: Vec<(Id, bool)>,
-    /// The rounds in which each message was sent: `[at the last call of close, at present]`.
+    /// The rounds in which each message was sent, as of the last `close` call and as of now.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -66,7 +66,7 @@ impl Pool {
             .extend(images.map(|by| (cache.image(Part::Envelope, envelope, by), [before, new])));
     }
 
-    /// The local states or the histories with which a round can begin.
+    /// The local states or histories (selected by `part`) that were reached before `round`.
     pub fn states_before(&self, part: Part, round: Round) -> Vec<Id> {
         self.reached[part as usize]
             .iter()
@@ -99,8 +99,8 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Finds the rounds that still need a search, by applying each input to each local state.
-    /// Unchanged pairs from earlier calls are skipped.
+    /// Finds the rounds that still need a search, by applying each input to each local state. Skips
+    /// a state and input that an earlier call tried, unless more rounds now send that input.
     ///
     /// Returns the rounds that have a new step, except the round just `searched`. Returns `None` if
     /// a resource limit was reached.

@@ -1,13 +1,13 @@
 //! Checks that sorting a run's steps by round does not change the run's history.
 //!
 //! A *record* is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it changes no
-//! history that the search has met. The search guesses this from the initial history, and repeats a
-//! round if the guess was wrong.
+//! history that the search has reached. The search assumes that a record is inert if it leaves the
+//! initial history unchanged, and repeats the round if that proves wrong.
 //!
 //! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`.
-//! The search meets the histories of both `A B` and `A e B`. It therefore suffices that `e`
-//! commutes with each step `f` of `B` at the histories `h` for which `f(h)`, `e(h)` and `f(e(h))`
-//! have all been met.
+//! The search reaches the histories of both `A B` and `A e B`. It therefore suffices that `e`
+//! commutes with each step `f` of `B`. This is needed only at the histories `h` for which the
+//! search has reached `f(h)`, `e(h)` and `f(e(h))`.
 
 use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
@@ -24,7 +24,7 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The commutation check counts as quick (a few seconds) up to this many history-effect pairs.
+/// The number of `(history, Effect)` pairs that `check_commutation` handles in a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
 /// The history updates that one step makes. No-op updates are trimmed from both ends.
@@ -32,7 +32,7 @@ pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each record is assumed to change no history. Permuted records have the same value.
+    /// Whether each history update is assumed to be a no-op. Symmetric updates get the same answer.
     is_inert: HashMap<Record, bool>,
     /// The earliest and the latest round in which each effect occurred.
     effects: HashMap<Effect, (Round, Round)>,
@@ -101,8 +101,7 @@ impl Recorder {
         }
     }
 
-    /// Verifies that the records marked inert change no known history, and unmarks those that do.
-    /// Returns whether any record was unmarked.
+    /// Clears `is_inert` for each update that changes a known history. Returns `true` if any does.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_inert
@@ -115,8 +114,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// Whether the commutation check fits into memory. If a limit has already stopped the search,
-    /// the check must also be quick.
+    /// True if `check_commutation` fits into memory. If the search `has_stopped` at a limit, the
+    /// check must also take only a few seconds.
     pub fn is_affordable(
         &self,
         histories: usize,

@@ -1,4 +1,4 @@
-//! Searches one round from a single start state, using subsumption.
+//! Explores one round (a term, ballot or view) from a single state, skipping subsumed states.
 
 use itertools::Itertools;
 
@@ -17,10 +17,10 @@ pub struct StartSearch {
     /// The properties for which this search has found a possibly spurious example or
     /// counterexample.
     pub suspected: Mask,
-    /// The last expanded state, and its steps with their targets.
+    /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// Whether each step has already led to a new tuple.
+    /// For each `StepId`, whether the step has yet led to an unseen state (ignoring the network).
     is_taken: Vec<bool>,
 }
 
@@ -63,7 +63,7 @@ impl StartSearch {
         Ok(true)
     }
 
-    /// Fails if the last proposed state is outside the model's boundary.
+    /// Fails if the most recently generated successor is outside the model's state-space boundary.
     ///
     /// This search cannot prune at the boundary: it reorders steps by round, and the reordered run
     /// may leave the boundary although the real run stays inside. Not pruning is sound, but may not

@@ -26,7 +26,7 @@ pub struct RoundSteps<'a> {
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// The sets of histories that result from applying an effect to a set of histories.
+    /// Caches the result of updating a set of histories. The result is grouped by `history_key`.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

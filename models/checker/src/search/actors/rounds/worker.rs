@@ -1,4 +1,4 @@
-//! Takes the steps of local states, and finds their rounds.
+//! Executes one actor's steps, and finds the round (term or ballot) of each resulting state.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use crate::search::actors::ids::{Cache, Input, Outcome};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
-/// One thread's access to the model.
+/// The per-thread state of the search.
 pub struct Worker {
     pub cache: Cache,
     pub keys: Keys,
@@ -16,14 +16,14 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// The inputs of a local state that need no message.
+    /// The inputs, other than deliveries, that an actor can take in state `local`.
     pub fn own_inputs(&mut self, local: Id) -> Vec<Input> {
         let mut inputs = self.cache.model.inputs(local);
         inputs.extend(self.restarts.then_some(Input::Restart));
         inputs
     }
 
-    /// Returns a step's outcome and round, if the model's restrictions allow the step.
+    /// Returns a step's outcome and new round, unless `postpone` or `bound` disables the step.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

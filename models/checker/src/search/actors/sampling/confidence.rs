@@ -1,10 +1,9 @@
-//! Tests a quantile with the exact binomial test.
+//! Decides, with the exact binomial test, whether a given percentage of runs meets a deadline.
 
 /// The significance level of each of the two one-sided tests.
 const ERROR: f64 = 0.05;
 
-/// The binomial CDF: the probability that at most `count` out of `runs` runs are late, if each run
-/// is late with probability `chance`.
+/// The binomial CDF: P(X ≤ `count`) for X ~ Binomial(`runs`, `chance`).
 fn at_most(count: usize, runs: usize, chance: f64) -> f64 {
     // Compute each term in log space, because the first terms underflow in a large sample.
     let terms = (0..=count).scan(runs as f64 * (-chance).ln_1p(), |term, late| {

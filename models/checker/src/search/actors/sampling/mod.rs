@@ -6,10 +6,10 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `settings` | what the user chooses |
-//! | `world` | steps the actors of one run in the order of their drawn times |
-//! | `trial` | begins a run, injects its failure, and measures its wait for the goal |
-//! | `confidence` | decides a demanded quantile |
+//! | `settings` | holds the sampling options |
+//! | `world` | simulates one run, taking events in the order of their sampled times |
+//! | `trial` | begins a run, injects its failure, and measures the time to reach the goal |
+//! | `confidence` | tests whether the required fraction of runs meets the deadline |
 
 pub mod confidence;
 pub mod settings;

@@ -1,4 +1,4 @@
-//! Drives one sampled run, without depending on the model's types.
+//! Drives one random simulation run, without depending on the model's types.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -10,13 +10,12 @@ use stateright::actor::Id;
 use super::settings::{Beginning, Sampling};
 use crate::search::monitor::Monitor;
 
-/// The number of steps between two checks of the limits.
+/// The number of steps between two checks of the resource limits.
 const CHECK_EVERY: usize = 1024;
-/// One run in this many continues to the time limit (`horizon`). The other runs end once the goal
-/// has held for a while.
+/// One run in this many lasts until `horizon`, even if its liveness goal holds much earlier.
 const WHOLE_EVERY: u64 = 20;
 
-/// A liveness property.
+/// A liveness property to measure.
 pub struct Target {
     pub name: &'static str,
     pub expected: bool,
@@ -24,7 +23,7 @@ pub struct Target {
     pub has_client: bool,
     /// The sets of actors that may be down.
     pub downs: Vec<Vec<Id>>,
-    /// The percentage of runs that must reach the goal, and the time limit for them.
+    /// `(p, t)` requires `p` percent of the runs to reach the goal within time `t`.
     pub quantile: Option<(f64, Duration)>,
 }
 
@@ -48,13 +47,13 @@ pub struct Course {
     pub longest_timer: Duration,
     /// If the last step was a timeout, the actor whose timer fired.
     pub woken: Option<Id>,
-    /// Whether time stands still, or messages multiply without end.
+    /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
-    /// Whether the goal became false again after holding long enough for a run to end early.
+    /// Whether the goal became false after holding so long that `settle` could have ended the run.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub shown: Vec<(usize, usize)>,
-    /// The states whose numbers are in `Trial::recorded`.
+    /// The part of the run that `Trial::recorded` selects.
     pub moments: Vec<Moment>,
 }
 
@@ -65,11 +64,11 @@ pub trait World {
     fn step(&mut self, until: Duration) -> bool;
     fn crash(&mut self, actors: &[Id]);
     fn start_client(&mut self, target: usize);
-    /// Whether the target would be waiting for its goal if the actors in `without` were also down.
+    /// Whether liveness property `target` would await its goal if the actors in `without` crashed.
     fn waits(&self, target: usize, without: &[Id]) -> bool;
 }
 
-/// Identifies a run, and says what it must observe.
+/// The parameters of one random run, including what to check and record.
 #[derive(Clone)]
 pub struct Trial<'a> {
     pub settings: &'a Sampling,
@@ -77,9 +76,9 @@ pub struct Trial<'a> {
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// Forces the run to continue to the time limit (`horizon`). Otherwise only some seeds do.
+    /// Forces the run to last until `horizon`. Otherwise only one run in `WHOLE_EVERY` is forced.
     pub is_whole: bool,
-    /// Whether each state or step property still has to be evaluated.
+    /// For each state or step property, whether this run must evaluate it.
     pub is_open: Vec<bool>,
     pub recorded: std::ops::Range<usize>,
 }
@@ -140,12 +139,11 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Runs until the goal is reached, crashes a tolerated set of actors, and measures the
-    /// recovery.
+    /// Warms up until the goal of `all[own]` holds, crashes one of its `downs`, and times recovery.
     ///
-    /// If the property has a client, the client starts only at the crash, so that its requests are
-    /// new work. The warm-up then waits for the goals of the properties without a client. If there
-    /// are none, the client runs from the beginning.
+    /// If the property has a client, the client starts only at the crash, so that it sends fresh
+    /// requests. The warm-up then uses the goals of the properties that have no client. If no such
+    /// property exists, the client runs from the beginning.
     fn fail_over(
         &self,
         world: &mut dyn World,

@@ -21,7 +21,7 @@ use crate::search::actors::model::types::{Action, CheckableActor, History, Host}
 use crate::search::actors::model::{PartialSynchrony, PhasedAction, State};
 use crate::search::simulate::choose;
 
-/// The maximum length of the random walk that injects faults before timing begins.
+/// The maximum length of the random walk that injects faults before the simulated clock starts.
 const WALK_MAX: usize = 60;
 /// A run counts as stuck if it takes more than this many steps without time passing, or if more
 /// than this many events are queued.
@@ -39,7 +39,7 @@ type Slot = (Duration, Rank, u64);
 
 enum Event<A: CheckableActor> {
     Step(Action<A>),
-    /// The client of this liveness property sends its envelopes.
+    /// A client sends its requests. The field is the index of the client's liveness property.
     Client(usize),
     Wake(Id),
 }
@@ -56,8 +56,8 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The current state. It is never marked stable, because that would switch off some safety
-    /// properties. Messages live in `queue`, and are copied to its network only when needed.
+    /// The current state. It is never marked as stabilised, because that would disable some safety
+    /// properties. Messages live in `queue`, and are copied into the state only when needed.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,
@@ -189,7 +189,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Gives a time to each pending timer, message and choice.
+    /// Schedules each pending timer, message and random choice.
     fn start_clocks(&mut self) {
         let (model, has_walked) = (self.of.model, self.trial.from == Beginning::Faults);
         self.is_waiting = (0..model.liveness.len())
@@ -325,7 +325,8 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             && (self.is_waiting[target] || liveness.trigger.as_ref().is_none_or(|it| it(&running)))
     }
 
-    /// Calls the handler of an action, or wakes the actor's host, and carries out the commands.
+    /// Runs actor `id`'s handler for `action`, and executes the resulting commands. An `action` of
+    /// `None` means that the timer of the actor's `Host` wrapper has fired.
     fn handle(&mut self, id: Id, action: Option<Action<A>>) {
         let (model, index, mut out) = (&self.of.model.model, usize::from(id), Out::new());
         let old = Arc::clone(&self.state.actors.actor_states[index]);
@@ -363,7 +364,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Rank::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // A host's timeout has no action of its own, so properties see it as `Recover`.
+            // `action` is `None` if a `Host`'s own timer fired. Properties see that as `Recover`.
             self.judge(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
@@ -403,7 +404,6 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         })
     }
 
-    /// Removes the timers and choices that an action uses up.
     fn consume(&mut self, action: &Action<A>) {
         match action {
             ActorModelAction::Timeout(id, timer) => self.cancel_timer(&(*id, timer.clone())),
@@ -467,7 +467,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Checks a step of a recorded run against the `ActorModel`. Steps of hosts are not checked.
+    /// Asserts that a recorded step matches `ActorModel::next_state`, unless the run uses `hosts`.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();

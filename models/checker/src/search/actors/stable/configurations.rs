@@ -15,13 +15,13 @@ use crate::search::actors::model::span::Span;
 use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
-/// If more messages than this are in flight, the search assumes that they multiply forever.
+/// With more messages than this in flight, the search assumes that their number grows forever.
 pub const IN_FLIGHT_MAX: usize = 256;
-/// The number of states between two checks of the limits.
+/// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The position at which a configuration stores the index of its [`Down`]. It reuses the
-/// `LAST_DELIVERED` entry, which this search does not need.
+/// The slot of a configuration that holds its index into `Configurations::downs`. It reuses the
+/// `LAST_DELIVERED` slot, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
@@ -40,23 +40,23 @@ pub struct Safety {
     pub sees_crashes: bool,
 }
 
-/// An [`Outcome`](crate::search::actors::ids::Outcome) for a given history. `sent` and `set` are
+/// The result of one actor's step. `sent` (envelopes) and `set` (timers that the step sets) are
 /// indexes into [`Configurations::lists`].
 #[derive(Clone, Copy)]
 pub struct Step {
     local: Id,
     history: Id,
-    /// The sent envelopes whose receiver is an actor.
+    /// Omits envelopes that are addressed to a nonexistent actor.
     sent: u32,
     pub set: u32,
     pub violated: Mask,
 }
 
-/// What the search needs to know about an envelope.
+/// An envelope's sender, receiver and sort key.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// The envelope's position in order of discovery, from 1. Envelopes are sorted by rank, because
-    /// their ids depend on thread timing.
+    /// The envelope's position in order of discovery, from 1. The search sorts envelopes by `rank`,
+    /// because their ids depend on thread timing.
     pub rank: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -71,23 +71,22 @@ pub struct Configurations {
     pub all: Lists,
     /// The status of the liveness properties in each configuration. Empty in a safety search.
     goals: Vec<Goals>,
-    /// The unscoped properties that each configuration violates.
+    /// The properties that each configuration violates, among those that read the whole state.
     shown: HashMap<Configuration, Mask>,
     /// Whether any local state so far has a pending random choice.
     pub may_choose: bool,
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// The stand-in state of a crashed actor, keyed by actor and class. No property can tell the
-    /// local states of a class apart, so one of them represents all.
+    /// One local state for each crashed actor and equivalence class. Local states are equivalent if
+    /// no property can tell them apart.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
-    /// Lists of envelopes, and sorted lists of timeouts.
+    /// The interned lists of envelopes and of timeouts. Lists of timeouts are sorted.
     pub lists: Lists,
-    /// `None` if spent messages are delivered like any other.
+    /// Detects messages that their receiver will ignore forever. If `None`, they stay in flight.
     pub spent: Option<Spent>,
-    /// The route of each envelope, indexed by its id.
     routes: Vec<Route>,
     envelopes: u32,
     /// The leads-to properties whose trigger became false again before their goal was reached.
@@ -95,7 +94,7 @@ pub struct Configurations {
 }
 
 impl Configurations {
-    /// The first set in `downs` must be empty.
+    /// Creates an empty store. `downs[0]` must contain no actors.
     pub fn new(cache: &Cache, downs: Vec<Down>, safety: Option<Safety>) -> Self {
         Self {
             cache: cache.fork(safety.map_or(0, |it| it.open)),
@@ -128,7 +127,7 @@ impl Configurations {
         &self.downs[words[DOWN] as usize].actors
     }
 
-    /// Returns the configuration in `words`, with `NONE` for each actor that is down.
+    /// Copies the configuration, replacing the local state of each crashed actor with `NONE`.
     pub fn running(&self, words: &[Id]) -> Tuple {
         let mut running = Tuple::from_slice(&words[..self.width]);
         (self.down(words).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
@@ -190,7 +189,7 @@ impl Configurations {
         });
     }
 
-    /// The timeouts of the running actors, with their ranges.
+    /// The timeouts of the running actors, each with its minimum and maximum duration.
     pub fn spans(&mut self, configuration: Configuration) -> Vec<(Id, Span)> {
         let (running, mut all) = (self.running(self.words(configuration)), Vec::new());
         for &local in locals(&running).iter().filter(|it| **it != NONE) {
@@ -201,7 +200,7 @@ impl Configurations {
         all
     }
 
-    /// The envelope must have been [added](Self::add_route), or sent by a step.
+    /// Looks up the route of an envelope that a step has sent or `add_route` has registered.
     #[inline]
     pub fn route(&self, envelope: Id) -> Route {
         self.routes[envelope as usize]
@@ -235,8 +234,8 @@ impl Configurations {
         number
     }
 
-    /// Returns the configuration of `tuple` in which the actors of `downs[down]` are down. The
-    /// parts that no property can read are discarded.
+    /// Interns the configuration with the history and local states in `tuple`, and the crashed
+    /// actors in `downs[down]`. Discards the parts that no property can read.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut words = Tuple::from_slice(tuple);
         words[DOWN] = down as Id;
@@ -297,8 +296,8 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Record the step, to verify later that spent messages stay spent across it. Timeouts are
-        // exempt, because they fire only when no message is in flight.
+        // Record the step, to verify later that messages ignored before it are still ignored after
+        // it. Timeouts are exempt, because they fire only when no message is in flight.
         if let Some(spent) = self
             .spent
             .as_mut()
@@ -338,8 +337,8 @@ impl Configurations {
         }
     }
 
-    /// Applies a step to the configuration in `words`, and appends the envelopes for running
-    /// actors.
+    /// Applies `step` to the configuration in `words`. Appends each sent envelope to `words`,
+    /// unless its receiver is down.
     #[inline]
     pub fn apply(&self, words: &mut Vec<Id>, actor: usize, step: Step) {
         (words[HISTORY], words[LOCALS + actor]) = (step.history, step.local);

@@ -3,13 +3,13 @@
 //! * **Claim:** to decide liveness, it suffices to start with an empty network from each reachable
 //!   *tuple* (local states and history), once for each tolerated set of crashed actors.
 //! * **Condition:** delivering the messages in flight at stabilisation leads to such a tuple. This
-//!   holds if no bound disables a delivery or a random choice, and deliveries end. The trigger of a
-//!   *leads to* stays true until its goal is true.
-//! * **Check:** `asynchronous::conditions` checks the draining, and `asynchronous::obligations`
+//!   holds if no bound disables a delivery or a random choice, and the network eventually drains.
+//!   Also, the trigger of a leads-to property must stay true until its goal is true.
+//! * **Check:** `asynchronous::conditions` checks the deliveries, and `asynchronous::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
 //! Up to four searches run on their own threads: one for liveness and one for safety, each with and
-//! without actors down. `timed` or `turns` decides when their timers fire.
+//! without crashed actors. The modules `timed` and `turns` decide when timers fire.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -39,7 +39,7 @@ use turns::Turns;
 /// A check uses one thread until it has run this long, because threads do not pay off earlier.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
-/// The state that `timed` and `turns` borrow while they search.
+/// The data that the searches in the modules `timed` and `turns` borrow.
 pub struct Context<'a> {
     configurations: &'a mut Configurations,
     monitor: &'a Monitor<'a>,
@@ -69,7 +69,7 @@ enum Timers {
 
 struct Search {
     configurations: Configurations,
-    /// The range of `Configurations::downs` that this search covers.
+    /// The sets of crashed actors that this search covers, as indexes into `Configurations::downs`.
     downs: Range<usize>,
     timers: Timers,
 }
@@ -166,7 +166,7 @@ impl Searches {
         self.0.is_empty()
     }
 
-    /// Searches the runs after stabilisation from each of `tuples`, starting with an empty network.
+    /// Searches the runs after stabilisation, starting from `tuples` (states without messages).
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
         // Set when a liveness search finds a violation that ends the check. The safety searches
         // then stop too, because a livelock could keep them busy forever.
@@ -213,8 +213,8 @@ impl Searches {
         }
     }
 
-    /// Judges the runs from a stable state with these actors down. `properties` and `open` are as
-    /// in [`Start`].
+    /// Checks `properties` on the runs after stabilisation from one state, with the actors in
+    /// `down` crashed. `open` marks the properties that already await their goal.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -260,7 +260,7 @@ impl Searches {
         Ok(())
     }
 
-    /// See [`Configurations::dropped`].
+    /// The leads-to properties whose trigger became false again before their goal was reached.
     pub fn dropped(&self) -> Mask {
         self.0
             .iter()
@@ -276,8 +276,8 @@ impl Searches {
         })
     }
 
-    /// Combines the results of all searches for one property. `is_complete` says that they have
-    /// started from every state in which the system can stabilise.
+    /// Combines the results of all searches for one property. `is_complete` is true if the searches
+    /// have covered every state in which the system can stabilise.
     pub fn finding(
         &mut self,
         monitor: &Monitor<'_>,
@@ -309,8 +309,8 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // Only the first search needs to build its worst run, because the sort has put the
-                // search with the longest wait first.
+                // Build the run that takes longest to reach the goal only for the first search. The
+                // sort above guarantees that no later search has a slower run.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

@@ -1,5 +1,5 @@
-//! Searches the runs after stabilisation when timers have no durations and fire in rounds. The
-//! search takes the steps of [`PartialSynchrony`](crate::PartialSynchrony), without the history.
+//! Searches the runs after stabilisation when timers have no durations and take turns to fire.
+//! Steps follow [`PartialSynchrony`](crate::PartialSynchrony), but omit the `ActorModel`'s history.
 
 use super::Context;
 use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, Words};
@@ -15,11 +15,11 @@ use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, Synchronou
 const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
-    /// A state is its configuration, the list of the timers that have fired in this round, and the
-    /// sorted envelopes in flight.
+    /// Each state is a list of ids. Index 0 is its `Configuration`, and index 1 is the list of the
+    /// timers that have fired in this round. The rest are the messages in flight, sorted.
     states: Lists,
     pub search: SynchronousSearch,
-    /// For each violated property, the point at which its counterexample stabilises.
+    /// For each violated property, where its counterexample's synchronous phase begins.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
@@ -114,7 +114,7 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// Returns the events that `state` enables. `words` holds the configuration of `state`.
+    /// `words` must be the contents of the interned `Configuration` whose id is `state[0]`.
     fn enabled(&mut self, state: &[Id], words: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);
@@ -141,7 +141,6 @@ impl Stepping<'_, '_> {
         enabled
     }
 
-    /// Calls `visit` with the event and the target of each step from a state.
     fn successors(&mut self, state: Node, mut visit: impl FnMut(Event, Node)) {
         let state = Words::from_slice(self.0.get(state));
         let words = Words::from_slice(self.1.configurations.words(state[0]));

@@ -38,16 +38,16 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
 /// The results of a search that an [`Exploration`] has no fields for.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
-    /// The number of distinct states when messages are ignored. `None` after the full search.
+    /// The number of distinct states when messages are ignored. `None` with `--search full`.
     pub tuples: Option<usize>,
-    /// How the search has used interchangeable actors, or why it has not.
+    /// Describes the symmetry reduction, or says why it was not used.
     pub symmetry: Option<String>,
-    /// How far the search by rounds has got, or why it was not used.
+    /// The progress of `--rounds` (one term or ballot at a time), or why it was not used.
     pub rounds: Option<String>,
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
     pub refused: Vec<Refusal>,
-    /// For each property that misses its deadline, the time of the late run and the deadline.
+    /// The missed deadlines, as pairs of the measured wait and the deadline.
     pub late: Vec<(Measured, Duration)>,
 }
 
@@ -55,11 +55,11 @@ pub struct Facts {
 pub struct Refusal {
     pub name: &'static str,
     pub why: String,
-    /// Whether only the reduced search has this limitation, so that `--search full` would avoid it.
+    /// True if the cause is specific to the reduced search, so that `--search full` would avoid it.
     pub is_of_tuples: bool,
 }
 
-/// A liveness property, with the time for which a run waits for its goal.
+/// The time that a run waits for the goal of a liveness property.
 #[derive(Clone, Debug)]
 pub struct Measured {
     pub name: &'static str,
@@ -76,7 +76,7 @@ pub struct Settled {
     /// number is unbounded, and `None` means that the timers have durations.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
-    /// The retry interval of the property's client.
+    /// The interval between client retries, if the property declares a client.
     pub client: Option<Duration>,
     /// The sets of actors that may stay down.
     pub down: Vec<Vec<usize>>,
@@ -177,7 +177,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         }
     }
 
-    /// Notes that a liveness property holds, and returns its worst run.
+    /// Records that a liveness property holds, and returns the run with the longest wait.
     fn settle(
         &mut self,
         index: usize,
@@ -189,9 +189,8 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // The reduced search assumes an empty network at stabilisation, which a lossless network
-        // may never reach. In that case, accept a worst-case time only if a replayed run confirms
-        // it.
+        // The reduced search (`tuples.is_some()`) assumes an empty network at stabilisation. A
+        // lossless network may never be empty, so a replayed run must confirm the worst-case time.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }
@@ -212,7 +211,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         Ok(run)
     }
 
-    /// Returns `run` as the witness of `property`, if the model confirms the run.
+    /// Returns `run` if it is a valid example or counterexample of `property` in the model.
     fn confirmed(
         &mut self,
         property: &Property<PartialSynchrony<A, C, H>>,
@@ -243,7 +242,7 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
         Ok(None)
     }
 
-    /// Leaves all liveness properties undecided if any step has set an unusable duration.
+    /// Marks liveness properties undecided if a timer had an unsupported duration, such as zero.
     pub fn apply_refusal(&mut self, verdicts: &mut [Verdict<PartialSynchrony<A, C, H>>]) {
         let Some(why) = (self.parts.0.durations.as_ref()).and_then(|it| it.refusal()) else {
             return;

@@ -7,12 +7,12 @@ use crate::search::subsumption::Number;
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further:";
 
-/// A step after stabilisation. A timeout with a duration, or a client's request, also carries the
-/// time that passes before it.
+/// A step after stabilisation, and the delay before it. Only client requests and timeouts with
+/// durations have a delay.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// The point at which a run stabilises: the number of its last unstable state, and an index. The
-/// index selects the set of down actors or, in the full search, the stabilising action.
+/// Where a run stabilises: the id of the last state before stabilisation, and the index of the set
+/// of actors that stay down. With `--search full`, the index selects the stabilising action.
 pub type Origin = (Number, usize);
 
 /// A run as a list of interned events, which `replay` turns into a run of the model.
@@ -27,7 +27,7 @@ pub struct Script {
 pub struct Stabilised {
     /// The actors that stay down.
     pub down: Vec<usize>,
-    /// The index of the liveness property whose client runs.
+    /// The index of the liveness property that supplies this run's client requests.
     pub client: Option<usize>,
     pub steps: Vec<TimedEvent>,
     /// The index in `steps` at which the cycle begins.
@@ -51,12 +51,12 @@ pub enum Finding<R> {
     Unknown,
     /// A run to an example or a counterexample.
     Witness(R),
-    /// No example or counterexample was found. A liveness property also carries its worst case,
-    /// unless no run had to wait for the goal.
+    /// No example or counterexample was found. For a liveness property, the field is the longest
+    /// wait for the goal, or `None` if no run had to wait.
     Absent(Option<Within<R>>),
     /// The property is undecided, because a soundness condition of the reduced search fails.
     Refused(String),
-    /// The property is undecided for the given reason, which the run may illustrate.
+    /// The property is undecided. The fields are the reason and an optional example run.
     Open(String, Option<R>),
 }
 

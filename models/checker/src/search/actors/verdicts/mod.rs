@@ -1,5 +1,4 @@
-//! The last phase. `replay` turns the `findings` into runs of the model, and `conclusions` turns
-//! those runs into verdicts.
+//! Turns search results (`findings`) into model runs (`replay`), then verdicts (`conclusions`).
 
 pub mod conclusions;
 pub mod findings;

@@ -1,4 +1,4 @@
-//! Turns what the searches find into runs of the model.
+//! Converts the event sequences that searches return into runs of the model.
 
 use stateright::Model;
 use stateright::actor::{ActorModelAction, Envelope};
@@ -10,7 +10,7 @@ use crate::search::actors::model::span::Ticks;
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::actors::model::{PartialSynchrony, PhasedAction, State, waits};
 
-/// Appends a step, if the model offers it.
+/// Appends `action` to `run`, if the action is enabled.
 fn take<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -62,7 +62,7 @@ fn stabilise<A: CheckableActor, C, H: History>(
     })
 }
 
-/// Appends a timeout or a client's delivery after `ticks`, preceded by `Wait` steps if needed.
+/// Appends `action` after a delay of `ticks`, inserting `Wait` steps if needed.
 fn take_timed<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     run: &mut Run<PartialSynchrony<A, C, H>>,
@@ -80,8 +80,8 @@ fn take_timed<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Finds a deliverable message that the timed search would have discarded: it is declared spent,
-/// and its receiver ignores it.
+/// Finds a deliverable message that the timed search would have discarded as obsolete: a `spent`
+/// predicate matches it, and its receiver ignores it.
 fn spent<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,
@@ -119,8 +119,8 @@ fn follow<A: CheckableActor, C, H: History>(
                 None => take(model, run, PhasedAction::Actors(action))?,
             }
         }
-        // The timed search discards spent messages, but the model still has them in flight. Deliver
-        // them here, which affects no actor.
+        // The timed search discards obsolete (`spent`) messages, but the model still has them in
+        // flight. Deliver them here, which affects no actor.
         while let Some(Envelope { src, dst, msg }) = spent(model, run.last()) {
             take(
                 model,
@@ -132,7 +132,7 @@ fn follow<A: CheckableActor, C, H: History>(
     Some(())
 }
 
-/// Continues a run that has just stabilised. `None` if the model has no such run.
+/// Appends `steps` to a run that has just stabilised. Returns `None` if a step is not enabled.
 pub fn continued<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     mut run: Run<PartialSynchrony<A, C, H>>,
@@ -170,7 +170,7 @@ pub fn continued<A: CheckableActor, C, H: History>(
     Some(run)
 }
 
-/// Replays a script in the model. Returns `None` if the model has no such run.
+/// Replays `script` from the initial state. Returns `None` if a step is not enabled.
 pub fn run_of<A: CheckableActor, C, H: History>(
     typed @ TypedModel { model, .. }: &TypedModel<A, C, H>,
     script: &Script,

@@ -21,7 +21,7 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
 /// Looks for a delivery or a flush that can trigger itself again through a chain of messages. Such
 /// a cycle could keep the network from draining after stabilisation.
 ///
-/// Cycles among spent (obsolete) messages are left to `check_forgetting`.
+/// Cycles among obsolete messages are left to `check_forgetting`.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -88,8 +88,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Scans the steps up to the first timeout after stabilisation. Records which goals become due
-/// (triggered but not reached), and which lose their trigger before they are reached.
+/// Scans the steps up to the first timeout after stabilisation. Records which leads-to goals are
+/// ever pending, and whether a trigger becomes false while its goal is still pending.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -102,8 +102,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut judge);
         seen.step(before.0, after.0);
-        // If a goal is asymmetric in either state, this step cannot represent its permuted copies.
-        // Record each copy separately.
+        // `.1` is true if the goals distinguish the state from a permuted copy. Each permuted copy
+        // of the step must then be recorded separately.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -115,8 +115,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // The safety search does not store the state after a crash that no process notices. Rebuild
-    // those states by crashing each allowed set of processes.
+    // `kept` omits the states after crashes that cannot affect other processes. Rebuild those
+    // states by crashing each allowed set of processes.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

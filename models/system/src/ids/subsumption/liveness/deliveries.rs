@@ -1,4 +1,4 @@
-//! Finds the quiescent states that follow a timeout, under every order of deliveries and flushes.
+//! Finds the quiescent states after a timeout, under every order of deliveries and disk flushes.
 
 use foldhash::HashMap;
 use itertools::Itertools;
@@ -42,15 +42,14 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
 /// A quiescent state, with a mask of the goals that were due (triggered but not reached) on the way
-/// there. [`Goals::joined`] combines the masks along one path. The masks of different paths are
-/// ORed.
+/// to it. Masks are combined with [`Goals::joined`] along a path, and with OR across paths.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// Step all processes. The field gives the goals and triggers that held in the previous state.
+    /// All processes run. The field holds the goals and triggers that were true one step earlier.
     Whole(Marks),
-    /// Step only some processes: see [`Deliveries::ends_by_parts`]. The processes in the set are
+    /// Only some processes run: see [`Deliveries::ends_by_parts`]. The field holds those that are
     /// assumed to reply without changing state.
     Part(ProcessSet),
 }
@@ -73,11 +72,10 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. If so, the goal bits of each property are merged
-    /// into one, because a permutation may reorder them.
+    /// Whether the search uses symmetry reduction. If so, `due` ORs the bits of each property's
+    /// goals into one, because permuting the processes may reorder those bits.
     pub is_symmetric: bool,
-    /// Whether a goal has distinguished between interchangeable processes. Set only if
-    /// `is_symmetric`.
+    /// True if `is_symmetric` and a goal was found to change under a permutation of the processes.
     pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
@@ -85,15 +83,13 @@ pub struct Deliveries<'a> {
     /// The indexes of the invariants found violated. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// Maps a state to the interned list of the quiescent states that it leads to. Each list entry
-    /// is three `u32`s: the id of a state, then the low and high halves of its mask of due goals.
+    /// Caches the quiescent states reachable from each state, as an interned list of `packed` ends.
     ends: HashMap<Key, Id>,
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
     /// The current depth-first path since the last timeout: each state's hash, with the action that
     /// led to it.
     way: Vec<(Key, Action)>,
-    /// A pool of buffers for reuse.
     spare: Vec<Vec<Action>>,
     /// The number of states visited since the last call of the [`Limit`].
     uncounted: usize,
@@ -162,9 +158,8 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // With `blanks`, all goals have the form "eventually always". If they are all false
-        // already, the intermediate states cannot change the result, so try the faster search that
-        // skips some of them.
+        // `blanks` is `Some` only if all goals are "eventually always". If they are all false
+        // already, intermediate states cannot change the result, so `ends_by_parts` may skip some.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -190,15 +185,15 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. It interleaves only the
-    /// *participants* (`inside`), so the cached result is independent of the other processes.
+    /// Finds the quiescent states with a partial-order reduction. Only the processes in `inside`
+    /// are interleaved, so the cached result is independent of the others.
     ///
-    /// * A non-participant receives its messages last. This valid order represents all orders if
+    /// * Any other process receives its messages last. This one order represents all orders if
     ///   the process sends nothing, and its messages are identical or do not change it.
-    /// * A participant that no message changes receives each message immediately. No order is lost,
+    /// * An `inside` process that is `unchanging` gets each message immediately. No order is lost,
     ///   because its replies can still be delayed.
     ///
-    /// A process becomes a participant only when it violates the first condition.
+    /// A process joins `inside` only when it violates the condition in the first bullet.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,

@@ -30,7 +30,7 @@ impl Marks {
     }
 }
 
-/// Accumulates, over all visited steps, which goals were ever due and which were dropped.
+/// Accumulates, over all visited steps, the goals that were ever triggered but not yet reached.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -54,21 +54,20 @@ impl Seen {
 #[derive(Clone)]
 pub struct Goals<'a> {
     pub subject: &'a dyn Subject,
-    /// The number of the subject's properties that are checked.
+    /// Only this many properties of `subject` are checked, counted from the first.
     pub checked: usize,
     /// For each liveness property, its index in `subject` and the mask of its goal bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// The trigger for each entry of `goals`. If a property has no trigger, its goal fills the
-    /// slot.
+    /// The trigger for each entry of `goals`. A goal without a trigger is its own placeholder.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of the *eventually always* properties. A cycle violates these if the goal is false
-    /// in any of its states. For other properties, the goal must be due in all of its states.
+    /// The bits of the *eventually always* properties. A cycle violates them if the goal is false
+    /// in even one state. It violates other properties only if the goal is unmet throughout.
     pub lasting: Mask,
-    /// Placeholders that `forget` substitutes for irrelevant data: one view for each stage of the
-    /// `NewWork` client, and one crashed state for each process. `None` if a goal or a retry may
-    /// read the real values.
+    /// The placeholders that `forget` writes into a state: an application state for each `Stage` of
+    /// the `NewWork` client, and a crashed state for each process. `None` if a goal or a retried
+    /// request may depend on the real values.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -120,7 +119,7 @@ impl<'a> Goals<'a> {
         Ok(this)
     }
 
-    /// The total number of goal bits of all properties.
+    /// The number of goals, which is also the number of bits used in a `Mask`.
     pub fn count(&self) -> usize {
         self.goals.len()
     }
@@ -140,8 +139,8 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// Whether the goals distinguish `state` from one of its permuted copies. A permutation may
-    /// reorder the bits of a property, so this compares only how many of them are set.
+    /// True if permuting the processes of `state` changes which goals or triggers hold. Compares
+    /// only the number of set bits per property, because a permutation may reorder those bits.
     pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -173,8 +172,8 @@ impl<'a> Goals<'a> {
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the masks of due goals from two consecutive segments of a run. An *eventually
-    /// always* goal is due if it is due in either segment. Any other goal must be due in both.
+    /// Combines the unmet goals of two consecutive segments of a run. An *eventually always* goal
+    /// stays in the result if at least one segment has it. Other goals stay only if both do.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
@@ -191,8 +190,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Resets the view, the fault counts and the crashed processes, so that more states coincide.
-    /// Does nothing if a goal or a step after stabilisation may read them.
+    /// Resets the application's state, the fault counts and the crashed processes, so that more
+    /// states are equal. Does nothing if a goal or a step after stabilisation may read this data.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -13,10 +13,10 @@
 //! | `replay` | turns a finding into a run |
 //!
 //! The search also evaluates [`Invariants`] in the states that it visits. It must run after the
-//! soundness checks of the reductions, because it adds steps to the tables that they read.
+//! soundness checks of the reductions, because it adds to the transition cache that they read.
 //!
-//! If all goals concern only the running processes, the search omits the view and the processes
-//! that stay down. It then steps only the processes that take part in an exchange of messages.
+//! If all goals read only the running processes, the search ignores the application's history and
+//! the processes that stay down. It then runs only the processes that send or receive messages.
 //!
 //! With symmetry, the search begins on canonical states. That graph over-approximates the runs of
 //! the system, so a violation in it may be spurious. At the first violation or other problem, the
@@ -53,8 +53,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// A report truncates a run that never repeats a state. These are the limits, as
-/// `(timeouts, deliveries)`.
+/// The most `(timeouts, deliveries)` that a report shows of a run that never repeats a state.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -62,8 +61,8 @@ const UNREPEATED: &str =
 const UNFAIR: &str = "After stabilisation, some deliveries can repeat while another message is delayed. \
     A search from tuples needs deliveries that end in every order.";
 
-/// The result for one liveness property. A run is `None` if it could not be replayed, for example
-/// because merging produced an unreachable state.
+/// The result for one liveness property. An `Option<IdRun>` is `None` if the counterexample could
+/// not be replayed, for example because it starts from a merged state that is unreachable.
 #[derive(Clone)]
 pub enum Finding {
     /// The property holds. `wait` is the longest wait for the goal, or `None` if no run ever waits.
@@ -81,7 +80,7 @@ pub enum Finding {
 pub struct Liveness<'a> {
     goals: Goals<'a>,
     is_symmetric: bool,
-    /// Whether every stored state is reachable, so that findings can be replayed.
+    /// Whether to replay counterexamples. This requires every stored state to be reachable.
     replays: bool,
     timeouts_max: u16,
     runners: Vec<Runner<'a>>,
@@ -89,8 +88,7 @@ pub struct Liveness<'a> {
     search: SynchronousSearch,
     /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// The longest wait for each goal bit. These values survive `drop_symmetry`, which resets
-    /// `search`.
+    /// The longest wait for each goal. It is kept here because `drop_symmetry` resets `search`.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
@@ -103,8 +101,8 @@ pub struct Liveness<'a> {
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry. Processes must take turns to campaign, and the
-/// sets of processes that may stay down must be closed under permutation.
+/// Whether the liveness search can use symmetry. Processes must start elections in turn, and
+/// `tolerated` (the sets of processes that may stay down) must be closed under permutation.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -117,7 +115,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// Prepares a search. Returns `None` if there is no liveness property among the first `count`.
+    /// Prepares a search. Returns `None` if the first `count` properties have no liveness goal.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -151,8 +149,8 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Lists the properties that have a result so far, including violated invariants. Each index
-    /// comes with a flag that is `true` if a replayed run confirms a bug.
+    /// Yields `(index, is_bug)` for each liveness property with a finding and each violated
+    /// invariant. `is_bug` is true if a replayed run confirms the violation.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
@@ -178,9 +176,9 @@ impl<'a> Liveness<'a> {
         self.goals.blanks.is_some()
     }
 
-    /// Checks liveness from the states stored since the last call, until `is_enough` accepts a
-    /// result of [`Self::found`]. Returns the reason if it stops early. Invariants with an entry in
-    /// `witnesses` are ignored, because they are already violated before stabilisation.
+    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if it
+    /// stops early, because of `limit` or because `is_enough` accepts an item of [`Self::found`].
+    /// Ignores invariants with an entry in `witnesses`, which already fail before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -245,7 +243,6 @@ impl<'a> Liveness<'a> {
         self.search = SynchronousSearch::new(self.goals.count(), !self.goals.lasting);
     }
 
-    /// Merges the results of the runners and the search into `seen` and `waits`.
     fn collect(&mut self) {
         self.runners.iter().for_each(|it| self.seen.add(it.seen()));
         for (wait, found) in self.waits.iter_mut().zip(&self.search.found.properties) {
@@ -365,8 +362,8 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Returns an explanation if the network may never drain after stabilisation. This analyses
-    /// every step cached in the tables, so steps cached by another search can cause false alarms.
+    /// Returns an explanation if the network may never drain after stabilisation. The analysis
+    /// covers all cached transitions, so those from another search can cause false alarms.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -1,4 +1,4 @@
-//! Turns a path in the graph into a run of the system, including the faults before stabilisation.
+//! Turns a path in the liveness graph into a full run, including the faults before stabilisation.
 
 use std::collections::VecDeque;
 
@@ -14,8 +14,8 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times that a replay goes round a cycle until a state repeats. Once may not
-/// suffice, because the search ignored the application's view, which may still change.
+/// The maximum number of times to replay a cycle before a state must repeat. Once may not suffice,
+/// because the search ignored the history of requests and outputs, which may still change.
 const TURNS_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
@@ -114,7 +114,7 @@ impl<'a> Replay<'a> {
 
     /// Appends one timeout or request, and then the deliveries and flushes that lead to `target`.
     /// The first action must be in the fairness class `wanted`, if given. Prefers a path on which
-    /// the goal `bit` is due (triggered but not reached).
+    /// the liveness property selected by `bit` is waiting for its goal.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -214,8 +214,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the enabled steps that change only data that `Goals::forget` clears. The search did
-    /// not see these steps, but the replayed cycle would be unfair without them.
+    /// Takes the enabled steps that the search missed because `Goals::forget` erases their whole
+    /// effect. The replayed cycle would be unfair without them.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -230,7 +230,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `turn` repeatedly, until the run returns to a state in which one of the calls began.
+    /// Calls `turn` until the run revisits the starting state of any call, which closes a cycle.
     /// Returns the number of steps before that cycle.
     fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();

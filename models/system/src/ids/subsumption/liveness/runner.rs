@@ -16,22 +16,21 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 /// A quiescent state.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Place {
-    /// The id of the state, interned as a list.
+    /// The id of the interned state.
     pub state: Id,
     pub round: Round,
     pub due: Mask,
 }
 
-/// A timeout or a request, with all deliveries and flushes that it causes.
+/// An edge of the liveness graph: a timeout or request, and the deliveries and flushes it causes.
 pub struct Exchange {
     pub to: Place,
-    /// The goals that were due (triggered but not reached) along the way: see
-    /// [`End`](super::deliveries::End).
+    /// The goals that were triggered but not yet reached on this edge, combined by `Goals::joined`.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// Whether this counts towards the number of timeouts that the verdict reports. Requests of the
-    /// `NewWork` client do not count.
+    /// Whether this edge counts towards the reported number of timeouts. False only for requests of
+    /// the client that starts after stabilisation (`NewWork`).
     pub is_timeout: bool,
 }
 
@@ -42,7 +41,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The states that `starts` has already received or returned, so that it can skip duplicates.
+    /// The inputs and results of earlier calls to `starts`, for skipping duplicates.
     started: Cache<()>,
 }
 
@@ -83,7 +82,7 @@ pub fn start(
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.blanks {
-        // A fast path with the same result as applying the actions and then `forget`.
+        // A fast path. After `goals.forget` below, both arms give the same state.
         Some((_, blanks)) if system.down(&state).without(down).is_empty() => {
             (down.iter()).for_each(|id| parts_mut(&mut state).0[id.index()] = blanks[id.index()]);
             Counters::update(&mut state, |it| (it.stable, it.cut) = (true, 0));
@@ -99,9 +98,9 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// Creates a runner. If `is_symmetric`, it canonicalises states, and tracks election turns with
-    /// a [`Round`]. Otherwise it explores the unreduced system, from every permutation of each
-    /// stored state.
+    /// Creates a runner. If `is_symmetric`, it canonicalises states, and a [`Round`] tracks which
+    /// processes have campaigned. Otherwise it explores every permutation of each stored state,
+    /// without symmetry reduction.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -220,8 +219,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // Put all election timeouts in one fairness class, because a `Round` may skip the
-                // turn of any single process.
+                // Put all election timeouts in one fairness class, because a `Round` of elections
+                // may end before every process has campaigned.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

@@ -16,9 +16,8 @@ pub struct Round {
 }
 
 impl Round {
-    /// Lists the possible values after `process` campaigns: this round continues, or a new one
-    /// begins. The list is empty if `process` must wait. `able` holds the processes that could
-    /// campaign.
+    /// Lists the possible `Round`s after `process` campaigns: this one continued, a new one, or
+    /// both. The list is empty if `process` must wait. `able` holds those that could campaign.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();

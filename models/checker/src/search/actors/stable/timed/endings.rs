@@ -6,19 +6,17 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// Limits on how much of an endless, non-repeating run a report prints. `SHOWN_SEGMENTS` counts
-/// timeouts with their deliveries. `SHOWN_STEPS` applies if the deliveries themselves never end.
+/// A report truncates an infinite run without a cycle after `SHOWN_SEGMENTS` timeouts. It truncates
+/// an endless chain of deliveries after `SHOWN_STEPS` steps.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// The search detects an infinite state space by a run's *novelty*, a score for the new
-/// configurations on the run. Each one scores 1 until the novelty exceeds this limit, given as
-/// `[liveness, safety]`. The safety limit is lower, because the history may keep growing.
+/// Up to this `novelty`, each new state adds 1: see `Walker::grown`. The limits are for `[liveness,
+/// safety]`. The safety limit is lower, because the history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
-/// Once a run's score exceeds `COUNTED_MAX`, a new configuration scores its size in bytes plus
-/// this.
+/// Once `novelty` exceeds `COUNTED_MAX`, each new state adds its size plus this many bytes.
 const OVERHEAD: usize = 256;
-/// The search gives up on a run whose score exceeds this value, scaled by the memory limit.
+/// Above this `novelty`, scaled by the memory limit, the state space is assumed to be infinite.
 const NOVELTY_MAX: usize = 8 << 20;
 
 /// The steps after stabilisation, and the index at which the cycle begins, if there is one.
@@ -27,15 +25,16 @@ pub type Steps = (Vec<TimedEvent>, Option<usize>);
 /// Why the search of a property has ended.
 #[derive(Clone)]
 pub enum Ending {
-    /// A run misses the goal forever, or misses its deadline. `None` if no valid timing was found.
+    /// A run violates the liveness property or its deadline. Holds `None` if no valid times were
+    /// found for the run's steps.
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
-    /// The deliveries of a run never end.
+    /// A run delivers messages in an endless cycle, so no timer fires again.
     Cascade(Steps),
     /// A run violates these properties of states or steps.
     Unsafe(Steps, Mask),
-    /// One of the endings above occurred in a reduced graph, from which no run can be rebuilt.
+    /// One of the cases above occurred, but state-space reductions prevent rebuilding its run.
     Unshown,
     /// The run to report has too many timeouts to be rebuilt.
     TooLong,
@@ -43,7 +42,8 @@ pub enum Ending {
 }
 
 impl Walker<'_, '_> {
-    /// Calls [`Self::segments_to`]. Fails if the graph is reduced, because its paths are not runs.
+    /// Rebuilds the first `count` edges of the run to `node`. Fails if the graph omits timers,
+    /// because its paths are then not real runs.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
             true => Err(Ending::Unshown),
@@ -81,9 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Adds the newly discovered configuration of `node` to `novelty`, the run's score for new
-    /// configurations. Fails if the score suggests an infinite state space. New zones do not count,
-    /// because there are only finitely many.
+    /// Returns `novelty` increased for the new state at `node`. `novelty` measures the number and
+    /// size of the new states on the current path. Fails if it suggests an infinite state space. A
+    /// state that is new only in its clock zone does not count, because the set of zones is finite.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

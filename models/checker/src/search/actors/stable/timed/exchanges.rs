@@ -12,10 +12,9 @@
 //! * **Check:** `Exchanges::merge` inspects the links used by all runs after the actor's first
 //!   step. Those runs include every run of the other actors alone.
 //!
-//! The skipped orders have the same final states, but different intermediate states. The reduction
-//! therefore applies only to an eventually-always goal that has already been false in this
-//! exchange, where intermediate states no longer matter. It never applies to leads-to properties or
-//! invariants.
+//! The reduction skips intermediate states. It therefore applies only to an eventually-always
+//! property, and only once its goal has been false in this exchange: later intermediate states then
+//! cannot affect the verdict. It never applies to leads-to properties or invariants.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -39,9 +38,9 @@ use crate::search::synchronous::{Mask, each};
 /// states) are stored.
 pub type State = u32;
 
-/// The layout of a state after its configuration: the packed `Watch`, the id of the list of timers
-/// set so far, and then the envelopes. Envelopes are sorted by link if links are ordered, and
-/// otherwise by `Route::rank`.
+/// A state is encoded as `words`: a configuration (local states, history and down actors), then the
+/// fields at these offsets. They are the packed `Watch`, the id of the list of timers set so far,
+/// and the envelopes. Envelopes are sorted by link if links are ordered, else by `Route::rank`.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -52,14 +51,14 @@ const CYCLE_DEPTH_MIN: usize = 128;
 /// The id that stands for the client's timer in a list of timeouts.
 pub const CLIENT: Id = NONE;
 
-/// Why the search of an exchange stopped before finding all final states.
+/// Why the search stopped before finding all quiescent states.
 pub enum Unfinished {
-    /// The time or the memory is used up, the user has interrupted, or a duration is unusable.
+    /// Time or memory ran out, the user interrupted, or a timer has an unsupported duration.
     Limit,
-    /// The deliveries never end. The index says where the steps enter a cycle, and is `None` if
-    /// they keep reaching new states.
+    /// The network never drains on this run. The index is the first step of the run's cycle, or
+    /// `None` if the run keeps reaching new states.
     Endless(Vec<TimedEvent>, Option<usize>),
-    /// The steps violate the state or step properties in the mask.
+    /// This run violates the safety properties in the mask.
     Unsafe(Vec<TimedEvent>, Mask),
 }
 
@@ -86,7 +85,7 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
     1 << ((sender * actors + receiver) % Links::BITS as usize)
 }
 
-/// The result of the runs from a state within an exchange.
+/// The combined result of all runs from one state to quiescence.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
     /// The links on which any of the runs sends a message. Only the partial-order reduction needs
@@ -105,13 +104,13 @@ struct Frame {
     /// The offsets at which this frame's data begin in the `words` and `events` stacks.
     words: usize,
     events: usize,
-    /// The position of the current event.
+    /// The index in `Exchanges::events` of the event being explored.
     taken: usize,
 }
 
 #[derive(Default)]
 pub struct Exchanges {
-    /// The stored states. To save memory, each refers to its configuration by id.
+    /// The interned states. To save memory, each begins with a `Configuration` id.
     kept: Lists,
     /// Interned, sorted lists of final states.
     pub ends: Lists,
@@ -126,7 +125,7 @@ pub struct Exchanges {
     events: Vec<Event>,
     /// Whether a known run is being rebuilt. Limits do not apply during the rebuild.
     pub is_replaying: bool,
-    /// The properties that have had to wait for their goal in some state.
+    /// The liveness properties that were waiting for their goal in some visited state.
     pub due: Mask,
 }
 
@@ -191,7 +190,7 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
 }
 
 impl Exchanges {
-    /// Returns the configuration of a state, and the status of the watched property.
+    /// Returns a state's `Configuration` and the status of the liveness property being checked.
     pub fn standing(&self, state: State) -> (Configuration, Status) {
         let words = self.kept.get(state);
         (words[0], Watch::of(words[1 + WATCH]).status)
@@ -213,8 +212,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Returns the status of the watched property after entering `configuration`. Adds the property
-    /// to `self.due` if it is waiting for its goal.
+    /// Updates the liveness monitor `before` on entering `configuration`. Adds the monitored
+    /// property to `self.due` if it is waiting for its goal.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -228,7 +227,7 @@ impl Exchanges {
         watch
     }
 
-    /// Encodes the first state of an exchange. `set` lists the timers that count as just set.
+    /// Encodes the state from which a search begins. The timers in `set` count as just started.
     pub fn begin(
         &mut self,
         all: &mut Configurations,
@@ -254,9 +253,9 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the state in `words`. Returns the links on which the step sends, and the
-    /// undecided step properties that it violates. A client's request is delivered directly,
-    /// without ever being in the network.
+    /// Applies `event` to the encoded state `words`. Returns the links on which the step sends, and
+    /// the violated step properties that had no counterexample yet. A client's request bypasses the
+    /// network.
     #[inline]
     fn step(
         &mut self,
@@ -296,7 +295,6 @@ impl Exchanges {
         (links, step.violated & all.open())
     }
 
-    /// The steps from the root to the current successor.
     fn path(&self) -> Vec<TimedEvent> {
         self.frames
             .iter()
@@ -381,7 +379,7 @@ impl Exchanges {
         frame.last
     }
 
-    /// Adds the result of the current successor to its frame, and applies the reduction.
+    /// Merges a successor's summary into the top frame, and applies the partial-order reduction.
     #[inline]
     fn merge(&mut self, all: &Configurations, number: u32) {
         let frame = self.frames.last_mut().expect("a state is active");
@@ -432,7 +430,7 @@ impl Exchanges {
         Ok(self.summaries[result.expect("the root is finished") as usize].ends)
     }
 
-    /// Returns the final states of all runs from the state `words`, as an index into `self.ends`.
+    /// Returns the quiescent states reachable from the state `words`, as an index into `self.ends`.
     fn ends_of(&mut self, context: &mut Context<'_>, words: Vec<Id>) -> Result<u32, Unfinished> {
         self.memo.recent = 0;
         self.search(context, words).inspect_err(|_| {
@@ -470,11 +468,10 @@ impl Exchanges {
         }
     }
 
-    /// Explores every order of the `unused` causes from a quiescent state, collecting states in
-    /// `seen`.
+    /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `needed` holds the causes that must still be applied before the sequence may end. A cause
-    /// leaves `needed` once some state ignores it, because it could have arrived there.
+    /// `unused` holds the undelivered requests, and `needed` those that must still be delivered. A
+    /// request leaves `needed` once some state would ignore it, because it could have arrived then.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -515,8 +512,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds the steps from `from` to `end`, which must be a result of [`Self::ends_after`]. The
-    /// steps for `causes` get a delay of 0.
+    /// Rebuilds a path from `from` to `end`, one of the states that [`Self::ends_after`] found. The
+    /// events in `causes` get the delay `Some(0)`, and all others `None`.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

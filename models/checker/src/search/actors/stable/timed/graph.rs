@@ -1,17 +1,18 @@
-//! Builds the graph of one property's runs. Its nodes are quiescent configurations with zones, and
-//! its edges are timeouts, each with its *exchange* (the deliveries that follow it).
+//! Builds the zone graph of one liveness property. A node is a `Configuration` (the actors' states)
+//! with no message in flight, plus a zone (bounds on the timers). An edge is a timeout and the
+//! deliveries that follow it.
 //!
 //! # Free timers
 //!
-//! A timer is *idle* in a configuration if its exchange does nothing but restart the timer. At
-//! stabilisation, a timer may have any time left. This remains true while the timer stays idle,
-//! whatever the other timers do. Such a timer is *free*, and the zone omits it. Five participants
-//! that poll a coordinator would otherwise need a zone for each of their 120 orders.
+//! A timer is *idle* if firing it and delivering the resulting messages only restarts the timer.
+//! When the network stabilises, a timer may have any time left. This remains true while the timer
+//! stays idle, whatever the other timers do. Such a timer is *free*, and the zone omits it. Five
+//! participants that poll a coordinator would otherwise need a zone for each of their 120 orders.
 //!
 //! # Symmetry
 //!
-//! A node is replaced by its canonical image, with its zone and the actors that are down. No
-//! fairness is assumed, so the quotient has the same cycles and the same longest paths.
+//! A node is canonicalised by permuting its local states, crashed actors and zone together. No
+//! fairness is assumed, so this reduction preserves cycles and longest paths.
 
 use std::sync::Arc;
 
@@ -41,10 +42,10 @@ pub struct Edge {
     /// in flight at stabilisation.
     timer: u32,
     end: State,
-    /// Whether the property awaits its goal at the timeout, or during the deliveries that follow.
+    /// True if the liveness goal is outstanding at the timeout or in the deliveries that follow.
     pub is_due: bool,
-    /// Whether a wait for the goal carries over to the target node. Always true for an
-    /// eventually-always property.
+    /// True if a goal that was outstanding before this edge stays unmet throughout the edge. Always
+    /// true unless the property is a leads-to.
     pub continues: bool,
 }
 
@@ -54,32 +55,32 @@ impl Target for Edge {
     }
 }
 
-/// The parts of a search that all properties share.
+/// The tables and caches that the graphs of all properties share.
 #[derive(Default)]
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
     /// Caches the quiescent states that can follow a timeout, as an index into `exchanges.ends`.
-    /// The key is the configuration, the timeout and the packed `Watch`.
+    /// The key is the configuration, the timer's id and the property's status (`Watch::word`).
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
-    /// Caches permuted zones. The key is the zone, the permutation and the id of the new `Shape`.
+    /// Maps (zone, permutation, id of the permuted timer list) to the permuted zone.
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. An ordinary node holds a configuration, a zone, and whether a
-/// trigger awaits its goal. A start node holds only the state at stabilisation, including the
-/// messages in flight.
+/// The zone graph of one property. An ordinary node is `(configuration, zone, is_open)`. For "P
+/// leads to Q", `is_open` means that P has held and Q has not yet followed. A start node holds only
+/// the state in which the network stabilises, including the messages in flight.
 pub struct Graph {
     pub goal: Goal,
-    /// Whether the graph is reduced, in which case its paths are not real runs. A reduced graph
-    /// uses symmetry, and omits timers that have done nothing but restart themselves.
+    /// If true, zones omit timers that have only restarted themselves, and symmetry reduction
+    /// applies. The graph's paths are then not real runs.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// Caches each configuration's pending timers, as the id of a `Shape`.
+    /// For each configuration, the cached id of its list of pending timers (a `Shape`).
     shapes: Vec<Option<u32>>,
 }
 
@@ -113,13 +114,13 @@ impl Graph {
         node
     }
 
-    /// Interns a node that has no parent, and in which no trigger awaits its goal.
+    /// Interns a node with no parent and no outstanding leads-to goal.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Decodes a node into its configuration, its zone, and whether a trigger awaits its goal. A
-    /// start node has none of these, and gives `Err` with the state at stabilisation.
+    /// Decodes a node into `(configuration, zone, is_open)`. For a node made by `Walker::start`,
+    /// returns `Err` with the state in which the network stabilises.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -150,7 +151,7 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Returns the start node for stabilising in `configuration` with `network` in flight.
+    /// Interns the node at which the system stabilises. `network` lists the messages in flight.
     pub fn start(&mut self, configuration: Configuration, network: &[Id], is_open: bool) -> Node {
         let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[0]);
         let exchanges = &mut self.shared.exchanges;
@@ -178,13 +179,12 @@ impl<'b> Walker<'_, 'b> {
             .intern(&[exchanges.keep(self.context.configurations, &words)], NONE)
     }
 
-    /// The ticks that `node` adds to the worst case: its latest exit time minus its latest entry
-    /// time.
+    /// The ticks that `node` adds to the worst-case time to reach the goal. See `Zone::wait`.
     pub fn wait(&self, node: Node) -> i64 {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
 
-    /// Whether the property is waiting for its goal while time passes in `node`.
+    /// Whether the liveness goal is outstanding while time passes in `node`.
     pub fn is_due(&self, node: Node) -> bool {
         let (all, goal) = (&self.context.configurations, &self.graph.goal);
         (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
@@ -194,7 +194,7 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// The client's deliveries to running actors.
+    /// The events that deliver the client's requests to the actors that are up.
     fn requests(&self, configuration: Configuration) -> SmallVec<[Event; 4]> {
         let all = &*self.context.configurations;
         let envelopes = self.graph.goal.client.iter().flat_map(|it| &it.1);
@@ -213,9 +213,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Prepares the expiry of timer `id`. Returns the encoded state and the events to apply to it:
-    /// the timeout, or the client's requests. A timer that is not due only restarts, with no
-    /// events.
+    /// Returns the encoded state in which timer `id` expires, and the events that its expiry
+    /// causes: a timeout or, for `CLIENT`, the client's requests. If the model's `due` predicate
+    /// forbids the timeout, the timer restarts and there are no events.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -254,8 +254,8 @@ impl<'b> Walker<'_, 'b> {
             self.shared
                 .exchanges
                 .watched(self.context.configurations, configuration, watch);
-        // All clients use the timer id `CLIENT`, but each property has a different client. Subtract
-        // the property's index to keep their cache keys apart.
+        // Each property has its own client, but their retry timers share the id `CLIENT`. Subtract
+        // the property's index to keep the cache keys distinct.
         let key = (
             configuration,
             id - Id::from(id == CLIENT) * watch.property as Id,
@@ -297,10 +297,10 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Computes [`Firing::free`], the timers that the next zone can omit.
+    /// Returns a bit mask of the timers that the next zone can omit (see "Free timers" above).
     ///
-    /// A timer that was just set, or is in the old zone, is ruled out without calling `is_idle`.
-    /// Such a timer may be unable to fire here, so `is_idle` could explore unreachable states.
+    /// A timer that was just set, or is in the old zone, is never free. Do not call `is_idle` on
+    /// such a timer: it may be unable to fire here, so the call could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -365,8 +365,8 @@ impl<'b> Walker<'_, 'b> {
             shape,
             set,
             free,
-            // Always reset the time origin if there is no goal. There is then no wait to measure,
-            // and tracking one would only create more zones.
+            // `DeliveriesEnd` has no waiting time to measure, so always restart the measurement.
+            // Tracking the time would only create more zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);
@@ -381,14 +381,14 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Counts an expansion, and checks the limits at intervals.
+    /// Whether the search has hit a limit. Only one call in `CHECK_EVERY` tests the limits.
     pub fn must_stop(&mut self) -> bool {
         self.shared.expansions = self.shared.expansions.wrapping_add(1);
         self.shared.expansions.is_multiple_of(CHECK_EVERY)
             && (self.graph.nodes.is_full() || self.context.must_stop())
     }
 
-    /// Appends the edges of a node.
+    /// Appends the outgoing edges of `node` to `edges`.
     ///
     /// # Errors
     ///
@@ -459,15 +459,14 @@ impl<'b> Walker<'_, 'b> {
         }
     }
 
-    /// Rebuilds the segments of `path`, which begins at the node `from`.
+    /// Rebuilds the steps of each edge of `path`, which begins at the node `from`.
     pub fn segments(&mut self, mut from: Node, path: &[Edge]) -> Vec<Segment> {
         let segments =
             (path.iter()).map(|edge| self.segment(std::mem::replace(&mut from, edge.to), edge));
         segments.collect()
     }
 
-    /// Rebuilds the path that first reached `node`, with one segment for each of its first `count`
-    /// edges.
+    /// Rebuilds the steps of the first `count` edges on the path that discovered `node`.
     pub fn segments_to(&mut self, node: Node, count: usize) -> Vec<Segment> {
         let parent = |it: &Node| Some(self.graph.parents[*it as usize]).filter(|it| *it != NONE);
         let nodes: Vec<Node> = std::iter::successors(Some(node), parent).collect();

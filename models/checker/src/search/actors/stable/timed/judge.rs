@@ -1,9 +1,9 @@
-//! Decides one property on its graph, and finds its worst case.
+//! Decides one liveness property on the zone graph, and finds the worst-case time to its goal.
 //!
 //! A *due edge* is an edge on which the goal is required but false. A cycle with a due edge is a
 //! violation. Otherwise the worst case is the longest path to a due edge, and it is unbounded if a
-//! cycle can reach a due edge. The search for a *leads to* follows only the edges that keep an
-//! obligation open. The targets of the other edges become new roots.
+//! cycle can reach a due edge. For a leads-to property, the search follows only the edges on which
+//! a trigger still awaits the goal. The targets of the other edges become new search roots.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -18,7 +18,7 @@ use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 
-/// With the default memory limit, a run that misses a deadline may have this many timeouts.
+/// The maximum number of timeouts in a counterexample to a deadline. Scaled by the memory limit.
 const LATE_RUN_MAX: usize = 250_000;
 
 /// The value of `longest` for a node from which no run ever has to wait for the goal.
@@ -35,21 +35,20 @@ pub struct Results {
 #[derive(Default)]
 struct Labels {
     reachability: Reachability,
-    /// Whether the search has entered each configuration.
+    /// Whether the search has visited each `Configuration` (a node without its clock zone).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case remaining wait for the goal, in ticks from the node's latest
-    /// entry time. The value is [`UNBOUNDED`] until the node is finished.
+    /// For each node, the worst-case wait for the goal, in ticks from the latest possible arrival
+    /// at the node. The value is [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The roots still to be searched, each with its path's score for new configurations (see
-    /// `Walker::grown`).
+    /// The roots still to be searched, each with its `novelty`: a weighted count of the new states
+    /// on the path to the root. `Walker::grown` uses it to detect a likely infinite state space.
     roots: VecDeque<(Node, usize)>,
-    /// For each node on the current path: its latest arrival time, and the path's score for new
-    /// configurations (see `Walker::grown`).
+    /// `(latest possible arrival time, novelty)` for each node on the current path.
     way: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.
@@ -62,7 +61,7 @@ enum Stop {
     Ended(Ending),
 }
 
-/// Judges all runs from `start`. Returns the longest wait, and the root at which that wait begins.
+/// Checks all runs from `start`. Returns the longest wait for the goal, and the wait's first node.
 pub fn visit(
     walker: Walker<'_, '_>,
     results: &mut Results,

@@ -15,7 +15,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The total number of insertions. `recent` counts only those of the current exchange.
+    /// The total number of insertions. `recent` counts those of the current call of `ends_of`.
     inserted: usize,
     pub recent: usize,
 }

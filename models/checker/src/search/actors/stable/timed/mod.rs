@@ -9,15 +9,15 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `exchanges`, on `watch` and `memo` | the deliveries between two timeouts |
-//! | `zones` | which timer can fire next, and how late |
-//! | `graph` | combines both for one property |
+//! | `exchanges`, `watch`, `memo` | explore the deliveries between two timeouts |
+//! | `zones` | computes which timer can fire next, and how late |
+//! | `graph` | combines deliveries and timeouts for one property |
 //! | `reachability` | finds the nodes after which the goal stays true |
 //! | `judge` | finds violations and the worst case in that graph |
-//! | `endings`, `schedule` | rebuild a run, and give it times |
+//! | `endings`, `schedule` | rebuild a run, and assign times to its steps |
 //!
 //! For `safety_after_stabilisation`, a second graph keeps the history and the states of the actors
-//! that are down. It evaluates the invariants in every state of each exchange.
+//! that are down. It evaluates the invariants in every state, including those between timeouts.
 
 use super::Context;
 use super::configurations::Configuration;
@@ -56,17 +56,17 @@ pub struct Start {
     pub configuration: Configuration,
     /// The envelopes in flight.
     pub network: Vec<Id>,
-    /// The properties to check from this state. `open` marks those that already await their goal.
+    /// The properties to check. `open` marks those already triggered but not yet satisfied.
     pub properties: Mask,
     pub open: Mask,
 }
 
-/// The search of one property. It normally uses a reduced graph, whose paths are not real runs. To
-/// report a run, it searches again from the same `Start` without the reductions.
+/// The search state for one property. Paths in the reduced graph are not real runs, so reporting a
+/// run takes a second, unreduced search from the same `Start`.
 struct Property {
     graph: Graph,
     results: Results,
-    /// The longest wait for the goal so far, in ticks, and the start of that run.
+    /// The longest time to reach the liveness goal so far, in ticks, and where that run starts.
     worst: Option<(i64, Start)>,
     ending: Option<(Ending, Start)>,
 }
@@ -98,7 +98,6 @@ fn script(
     (start.origin, stabilised)
 }
 
-/// Creates the node for `start`, and calls `search` on that node.
 fn from_start<T>(
     (graph, shared, context): (&mut Graph, &mut Shared, &mut Context<'_>),
     start: &Start,
@@ -165,7 +164,7 @@ impl Timed {
         }
     }
 
-    /// Judges all runs from a start, for each property whose search has not ended.
+    /// Checks all runs from `start`, for each property whose search has not ended.
     pub fn visit(&mut self, context: &mut Context<'_>, start: &Start) {
         let mut places = 0..;
         while let Some(it) = places.next().and_then(|at| self.properties.get_mut(at)) {
@@ -193,8 +192,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // An expected violation ends this property's search without failing the check. Add a
-            // search without a goal, to verify that deliveries end in the remaining runs.
+            // The property was expected to fail, so the check may still pass. Keep searching the
+            // remaining runs, but only for endless chains of deliveries.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -206,7 +205,7 @@ impl Timed {
         (self.properties.iter()).filter_map(|it| Some((it, it.ending.as_ref()?)))
     }
 
-    /// Whether a limit or an unusable duration has ended the search of any property.
+    /// Whether any search stopped at a resource limit or at an unsupported timer duration.
     pub fn has_reached_limit(&self) -> bool {
         self.endings().any(|(_, it)| matches!(it.0, Ending::Limit))
     }
@@ -231,14 +230,14 @@ impl Timed {
             })
     }
 
-    /// Discards the violations and endings whose origin satisfies `is_it`. The search must not be
-    /// resumed afterwards.
+    /// Discards the violations and stop reasons of runs whose stabilisation point satisfies
+    /// `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// A property's longest wait, as a key for sorting searches. `None` if no run had to wait.
+    /// A sort key for the longest time to reach the property's goal. `None` if no run had to wait.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -248,8 +247,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// Returns the result for a property. The worst case of a liveness property is included only if
-    /// `is_complete`, which requires that every `Start` has been visited.
+    /// Returns a property's result. `is_complete` means that every `Start` has been visited. Only
+    /// then does the result include the worst-case time to reach a liveness goal.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,

@@ -1,8 +1,9 @@
-//! Finds the *settled* nodes, from which no run ever has to wait for the goal again.
+//! Finds the *settled* nodes, from which no run reaches an unmet liveness goal. A node is a
+//! *configuration* (a state without clock values) with a clock zone, as in timed automata.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
-//! Timers that drift apart slowly would otherwise need a zone for each offset. The search for
-//! safety has no goal, so reachability alone decides it.
+//! Timers that drift apart slowly would otherwise need a zone for each offset. A safety check has
+//! no liveness goal, so it needs only this search.
 
 use std::collections::VecDeque;
 
@@ -14,17 +15,16 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// The search first tries to over-approximate by convex hulls when a configuration has this many
-/// zones. It tries again each time the number of expanded nodes doubles.
+/// The number of clock zones in one configuration at which `settles_by_hulls` is first tried. It is
+/// retried each time the number of expanded nodes doubles.
 const HULLS_FROM: usize = 64;
 /// The budget of `settles_by_hulls`: this many hulls for each node that the exact search expanded.
 const HULLS_PER_NODE: usize = 16;
 
-/// A configuration, a zone, and the index of the parent.
+/// An expanded node: `(configuration id, zone id, index of its parent in the list)`.
 type Expanded = (u32, u32, Option<usize>);
 
-/// For each configuration, the zones from which no run waits for the goal again (`settled`), and
-/// the zones from which some run may (`unsettled`).
+/// Caches the results of `is_settled`, as lists of clock zones indexed by configuration id.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
@@ -32,8 +32,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// Returns `true` if no run from `root` ever has to wait for the goal. `novelty` is the score
-    /// for new configurations on the path to `root` (see `Walker::grown`).
+    /// Returns `true` if no run from `root` reaches an unmet liveness goal. `novelty` is a weighted
+    /// count of the new configurations on the path to `root`, used to detect infinite state spaces.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -74,8 +74,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // Visit new configurations depth-first, to notice an endless run early. Visit known
-            // configurations breadth-first, which finds their larger zones first.
+            // Visit new configurations depth-first, to detect an infinite state space early. Visit
+            // known configurations breadth-first, which finds their larger clock zones first.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -107,9 +107,8 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that no run from the `open` nodes has to wait for the goal. It
-    /// over-approximates the runs, by merging all zones with the same configuration and timers into
-    /// their convex hull.
+    /// Tries to prove that no run from the frontier `open` reaches an unmet liveness goal. Zones
+    /// with the same configuration and timers are over-approximated by their convex hull.
     ///
     /// The proof succeeds if the hulls enable only timeouts that were already taken in `expanded`,
     /// because those timeouts are known to keep the goal true.
@@ -119,8 +118,8 @@ impl Reachability {
         expanded: &[Expanded],
         mut open: VecDeque<(u32, u32, bool)>,
     ) -> Result<bool, Ending> {
-        // Use a scratch graph. A hull may be unreachable, so it must not become the parent of a
-        // node in the real graph.
+        // Use a scratch graph. A convex hull may contain unreachable clock values, so it must not
+        // become the parent of a node in the real graph.
         let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
         let mut walker = Walker {
             graph,

@@ -7,7 +7,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
 
-/// `lasso` unrolls a cycle at most this many times, looking for two laps with equal timer ages.
+/// `lasso` unrolls a cycle at most this many times, until the timers' elapsed times repeat.
 const LAPS_MAX: usize = 1 << 12;
 
 /// A part of a run that takes no time: a timeout (or stabilisation) and the deliveries that follow.
@@ -17,7 +17,7 @@ pub struct Segment {
     pub fired: Option<(Shape, usize)>,
     /// The timers that the segment sets.
     pub set: Vec<Id>,
-    /// Whether the wait for a leads-to goal is measured from this segment.
+    /// Whether this segment restarts the clock that measures the wait for a leads-to goal.
     pub restarts: bool,
     pub moves: Vec<TimedEvent>,
 }
@@ -81,14 +81,14 @@ fn moves(segments: &[&Segment], times: &[i64]) -> Vec<TimedEvent> {
     all
 }
 
-/// The steps of a finite run, whose last timeout is as late as it can be.
+/// Assigns times to a finite run, so that its last timeout fires as late as possible.
 pub fn finite(segments: &[Segment]) -> Vec<TimedEvent> {
     let segments = Vec::from_iter(segments);
     moves(&segments, &times(&segments))
 }
 
 /// Returns the steps of a run that repeats `cycle` forever, and the index at which the repetition
-/// begins. The times may repeat only after several laps.
+/// begins. `cycle` is unrolled until the delays between timeouts also repeat.
 pub fn lasso(stem: &[Segment], cycle: &[Segment]) -> Option<(Vec<TimedEvent>, usize)> {
     let counts = std::iter::successors(Some(4), |laps| Some(laps * 2));
     counts

@@ -6,9 +6,9 @@ use crate::search::actors::ids::table::Id;
 /// The status of a liveness property during the deliveries between two timeouts.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Status {
-    /// The goal of an *eventually always* has been true in all states.
+    /// The eventually-always property's goal has been true in every state so far.
     Inside,
-    /// The goal of an *eventually always* has been false in some state.
+    /// The eventually-always property's goal has been false in some state.
     Left,
     /// The leads-to property is not waiting for its goal.
     Idle,
@@ -39,8 +39,8 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs the watch into one integer. [`Status::Left`] is final and the same for every property,
-    /// so its encoding omits the property. Different properties can then share cached states.
+    /// Packs `self` into one integer. The status [`Status::Left`] never changes again, so its
+    /// encoding omits `property`. Different properties can then share cached states.
     pub fn word(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

@@ -12,7 +12,7 @@ use foldhash::HashMap;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Span;
 
-/// The pending timers of a configuration, as `(timeout id, duration range)`.
+/// A list of pending timers, as `(timeout id, duration range)`.
 pub type Shape = Arc<[(Id, Span)]>;
 
 /// A difference-bound matrix over points in time. Position 0 is the present, and position `i + 1`
@@ -20,10 +20,10 @@ pub type Shape = Arc<[(Id, Span)]>;
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
     pub shape: Shape,
-    /// The entry in row `i` and column `j` is the least upper bound of `i − j`, in ticks.
+    /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
-    /// For each position, its latest possible time minus that of position 0 (the present). Both
-    /// times are measured from stabilisation or from a trigger.
+    /// `latest[i]` is `max time(i) − max time(0)`. Times are measured from stabilisation, or from
+    /// the trigger of a leads-to property.
     latest: Vec<i64>,
 }
 
@@ -40,8 +40,8 @@ impl Zone {
         self.bounds[row * self.latest.len() + column]
     }
 
-    /// The ticks that this zone adds to the worst case: the latest time of the next timeout minus
-    /// the latest time of entering the zone. The result does not depend on which timer fires.
+    /// The ticks that this zone adds to the worst-case latency, whichever timer fires. This is the
+    /// latest possible time of leaving the zone minus the latest possible time of entering it.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -71,7 +71,6 @@ impl Zone {
         part
     }
 
-    /// Renames the zone's timers. `images[i]` replaces timer `i`, and `all` gives the new order.
     fn renamed(&self, images: &[Id], all: &Shape) -> Self {
         let source = |id: Id| images.iter().position(|it| *it == id);
         let shape: Shape = all
@@ -84,8 +83,8 @@ impl Zone {
         })
     }
 
-    /// Returns the zone in which position `now` is the present. `kept` returns `Ok` with a timer's
-    /// position in the old zone, or `Err` with the remaining time of a newly added timer.
+    /// Advances the present to position `now`, and builds a zone for the timers in `shape`. `kept`
+    /// returns `Ok(old position)` for an existing timer, and `Err(remaining time)` for a new one.
     fn moved(
         &self,
         now: usize,
@@ -116,18 +115,18 @@ impl Zone {
     }
 }
 
-/// A step from a zone.
+/// A transition of the zone graph.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct Firing {
-    /// The zone and the index of the timer that fires; `None` at stabilisation.
+    /// The source zone and the index of the timer that fires. `None` for the stabilisation step.
     pub fired: Option<(u32, u32)>,
-    /// The id of the `Shape` that lists the timers pending after the step. `set` is the id of the
-    /// list of timers that the step has set.
+    /// The id of the `Shape` that lists the timers pending after the step.
     pub shape: u32,
+    /// The id of the list of timers that the step starts or restarts.
     pub set: u32,
     /// A bit for each pending timer that the new zone omits: see "Free timers" in `graph`.
     pub free: u64,
-    /// Whether the step resets the time origin from which the worst case is measured.
+    /// Whether the measurement of worst-case latency restarts at this step.
     pub restarts: bool,
 }
 
@@ -156,7 +155,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Replaces each timer of a zone by its entry in `images`. `shape` must contain those images.
+    /// Renames each timer `i` of `zone` to `images[i]`. `shape` must list the new ids, and
+    /// determines their order.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
@@ -176,7 +176,7 @@ impl Zones {
     }
 
     /// Returns the smallest zone that includes `one` and `other`, which must have the same timers.
-    /// The times of the result count from the present.
+    /// The result's `latest` times are measured from the present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
@@ -201,8 +201,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// Returns the zone after a firing. `set` is the list whose id is [`Firing::set`]. It must
-    /// include the fired timer if that timer is pending again.
+    /// Returns the zone after `firing`. `set` lists the timers that the step starts, and must match
+    /// [`Firing::set`]. It must include the fired timer if that timer is pending again.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
