@@ -59,7 +59,7 @@ where
     }
 }
 
-/// The flag that `--liveness` adds if a model is live only in a synchronous system.
+/// The flag that `--liveness` adds if the model needs synchrony for liveness.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
 /// Returns the flag sets that `--liveness` tries, in order, for a protocol that needs partial

@@ -258,7 +258,7 @@ pub struct Size {
     /// Let leaders also send heartbeats before stabilisation
     #[arg(long)]
     pub early_timers: bool,
-    /// Check only safety, one ballot at a time, which reaches far larger sizes
+    /// Check only safety, one ballot at a time, which scales to far larger models
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub rounds: bool,

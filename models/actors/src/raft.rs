@@ -316,7 +316,7 @@ pub struct Size {
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub single_entries: bool,
-    /// Check only safety, one term at a time, which reaches far larger sizes
+    /// Check only safety, one term at a time, which scales to far larger models
     #[arg(long)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub rounds: bool,

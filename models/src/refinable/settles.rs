@@ -47,7 +47,7 @@ impl Settles {
         }
     }
 
-    /// Replaces the liveness properties by goals for the time after stabilisation.
+    /// Replaces the liveness properties with `goals`, which must be reached once faults end.
     pub(crate) fn apply<P: Protocol, A: Application<P>>(
         &self,
         checked: &mut Claimed<System<P, A>>,

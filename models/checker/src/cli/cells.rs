@@ -186,7 +186,8 @@ impl Cells {
     }
 }
 
-/// Whether a liveness property is undecided for a reason other than a limit of the search.
+/// Whether the checker refused to decide a liveness property. A refusal has a `reason`. A search
+/// that merely ran out of time or memory gives none.
 fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }

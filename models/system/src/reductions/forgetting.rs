@@ -98,7 +98,8 @@ pub enum Fault<P: Protocol + 'static> {
         /// The process after the step.
         after: Process<P>,
     },
-    /// The message is no longer obsolete after a request or an output changes `Application::View`.
+    /// The application has observed a request or an output, and no longer calls the message
+    /// obsolete.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {

@@ -1,5 +1,5 @@
 //! Checks liveness with timer durations, without state-space reduction. The search visits every
-//! state before stabilisation, and passes each newly stabilised state to `stable::timed`.
+//! state of the asynchronous phase. `stable::timed` checks the runs that stabilise in each of them.
 
 use itertools::Itertools;
 use stateright::Model;
