@@ -2,7 +2,7 @@
 
 use quorate_checker::entry::{ActorMutant, MutantSummary};
 
-/// A mutant that an `ActorModel` with an atomic disk cannot detect in the mutant's usual instance.
+/// Overrides how a mutant is checked. The default is its usual instance, with an atomic disk.
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::presentation::Bounds;
 
-/// The value of the parameter `framework` in the reports of these instances.
+/// Reports mark an actor model by setting the parameter `framework` to this value.
 const FRAMEWORK: &str = "actors";
 
 /// Returns the `cargo actors` model of the protocol `family`, if any, as a named instance.

@@ -59,8 +59,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     /// must not mention the flags of `Added`, which that API lacks.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
-    /// The mutants that need a special setup to be detected with `--framework actor-model`. `None`
-    /// if the model does not support that flag.
+    /// The mutants that `--framework actor-model` detects only with another disk mode or instance.
+    /// `None` if the model does not support that flag.
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;

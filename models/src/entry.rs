@@ -59,11 +59,11 @@ where
     }
 }
 
-/// The flag that `--liveness` adds if the model needs synchrony for liveness.
+/// Some models make progress only with accurate timeouts. For them, `--liveness` adds this flag.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// Returns the flag sets that `--liveness` tries, in order, for a protocol that needs partial
-/// synchrony. Both sets include the model's `own` flags.
+/// Returns two alternative sets of flags for checking liveness under partial synchrony.
+/// `--liveness` tries them in order. Both sets include the flags in `own`.
 ///
 /// The first set also replaces unbounded links with FIFO links that hold one message. This shrinks
 /// the state space, which the liveness search must explore in full.

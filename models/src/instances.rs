@@ -12,8 +12,8 @@ pub(crate) struct NothingAdded {}
 
 type List<P> = Vec<Instance<P>>;
 
-/// A model's named instances. `P` is its public parameter struct, and `A` holds the parameters that
-/// were added after `P` was released.
+/// A model's named instances. `P` is the model's public parameter struct, which cannot gain fields
+/// without breaking the API. `A` holds the newer parameters.
 pub(crate) struct Instances<P, A = NothingAdded> {
     text: &'static str,
     read: fn(&'static str) -> List<Extended<P, A>>,

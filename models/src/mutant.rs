@@ -17,7 +17,7 @@ pub struct Mutant<R: Copy, P: Protocol> {
     pub breaks: &'static str,
     /// The instance in which the violation must be found.
     pub instance: &'static str,
-    /// The bug that a mutant injects.
+    /// The injected bug.
     pub bug: Bug<R, P>,
 }
 

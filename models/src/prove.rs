@@ -1,4 +1,4 @@
-//! The command `prove`, which proves the abstract protocols of [`quorate_proofs`] for all sizes.
+//! The command `prove`, which proves the protocols of [`quorate_proofs`] for any number of nodes.
 
 use std::num::NonZeroU16;
 use std::time::{Duration, Instant};

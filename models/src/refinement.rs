@@ -36,8 +36,8 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Mutants that need another instance or extra flags to violate a proved property. Each entry is
-/// (mutant, instance, flags, property).
+/// Overrides for mutants whose default check violates no property in `PROVED`. Each entry is
+/// (mutant, instance, flags, violated property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",
@@ -71,7 +71,7 @@ const ALSO: &[(&str, &str, &str, &str)] = &[
     ),
 ];
 
-/// The mutants that violate a proved property, each with the flags that its instance needs.
+/// The mutants that violate a property covered by the proofs, each with any flags needed to do so.
 pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     let flags = entry.flags(Command::new("flags"));
     if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
@@ -132,11 +132,11 @@ impl Detection {
     }
 }
 
-/// The two searches for one mutant, in the same instance.
+/// The searches for one mutant's bug with and without the refinement check, on the same instance.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// The search for a violation of the mutant's property.
+    /// The search for a violation of the property that the mutant is known to break.
     pub without: Detection,
     /// The search for a violation of the refinement.
     pub with: Detection,

@@ -119,8 +119,8 @@ impl History {
         holds.expect("a history of a model is small")
     }
 
-    /// The index of the last-completed operation whose response, if removed, would make the history
-    /// linearizable. `None` if the history is already linearizable.
+    /// Finds an operation to blame: the history becomes linearizable without its response. Prefers
+    /// the operation that completed last. Returns `None` if the history is already linearizable.
     fn culprit(&self) -> Option<usize> {
         let all = self.operations.operations();
         let latest = (0..all.len()).sorted_by_key(|at| all[*at].returned).rev();

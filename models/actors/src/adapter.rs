@@ -94,7 +94,7 @@ pub fn envelopes<P: Protocol>(
     envelopes.collect()
 }
 
-/// Replaces the ids of processes in all of a protocol's values, for `interchangeable_by`.
+/// Extends `renaming` to permute the process ids in all protocol values, for symmetry reduction.
 pub fn renamed<P, H>(renaming: Renaming<Node<P>, H>) -> Renaming<Node<P>, H>
 where
     P: Protocol<
@@ -213,7 +213,7 @@ impl<P: Protocol + Clone> Node<P> {
 }
 
 impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
-    /// Injects the mutant's bug into `nodes`. Changes to the [rules](Self::rules) apply separately.
+    /// Injects the mutant's bug into `nodes`. The caller applies the mutated [rules](Self::rules).
     pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
         nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
         nodes
@@ -259,7 +259,7 @@ impl<P: Protocol + Clone> Actor for Node<P> {
     }
 }
 
-/// Turns the effects that the driver releases into Stateright's commands.
+/// Turns the protocol's effects into Stateright's commands.
 struct Commands<'a, P: Protocol + Clone> {
     out: &'a mut Out<Node<P>>,
     node: &'a Node<P>,

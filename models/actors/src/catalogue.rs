@@ -64,9 +64,9 @@ pub struct SampledLine {
     pub size: &'static str,
     /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
     pub within: Duration,
-    /// A planted bug that misses the time limit. Its `breaks` field names the sampled property.
+    /// A mutant that is too slow to pass. Its `breaks` field names the property to measure.
     pub mutant: MutantSummary,
-    /// The starting conditions of the runs. An empty list selects all that apply to the model.
+    /// How runs begin, such as after a failover. An empty list selects every applicable way.
     from: Vec<Beginning>,
 }
 
@@ -102,7 +102,6 @@ macro_rules! default_sizes {
 default_sizes!(two_phase_commit, paxos, raft, multi_paxos);
 
 impl Flags<multi_paxos::Size> {
-    /// The size, with the options that the selected mutant needs.
     fn size(&self) -> multi_paxos::Size {
         let (mut size, mut all) = (self.size, mutants::multi_paxos().into_iter());
         size.settings.deployed |=
@@ -135,9 +134,8 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. The flags omit two cases that
-    /// its other instances cover: Multi-Paxos with 3 ballots, and Raft's safety after
-    /// stabilisation.
+    /// The models that `cargo models` checks, each with its flags. The flags skip Multi-Paxos with
+    /// 3 ballots and Raft's post-stabilisation safety, because other instances cover both.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -149,7 +147,7 @@ impl Model {
         })
     }
 
-    /// Returns the same model at the size that `flags` selects.
+    /// Returns the same model with the bounds in `flags`, such as `--ballots 2`.
     #[must_use]
     pub fn at(&self, flags: &str) -> Self {
         let words = ["", self.names().command]
@@ -159,7 +157,7 @@ impl Model {
         Self::from_arg_matches(&matches).expect("the flags are valid")
     }
 
-    /// The larger sizes that `cargo actors` checks, as `(model, flags, checks liveness)`.
+    /// The larger instances that `cargo actors` checks, as `(model, flags, checks liveness)`.
     pub fn larger(&self) -> Vec<(Self, &'static str, bool)> {
         let all: &[&str] = match self {
             Self::TwoPhaseCommit(_) => &[],
@@ -197,7 +195,7 @@ impl Model {
         }
     }
 
-    /// Sets whether safety is checked only before stabilisation.
+    /// If `is_early` is true, the safety check skips post-stabilisation states.
     #[must_use]
     pub fn with_early_safety(mut self, is_early: bool) -> Self {
         *match &mut self {
@@ -375,7 +373,7 @@ impl Model {
             within: u64,
         ) -> SampledLine {
             SampledLine {
-                // Start 2PC in its initial state: few random walks leave its transaction open.
+                // Start 2PC in its initial state: a random prefix usually ends the transaction.
                 from: Vec::from_iter(
                     matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
                 ),
@@ -488,7 +486,7 @@ impl Model {
                     .map_err(text)?;
                 let model = multi_paxos::model(flags.size(), code);
                 let mut cluster = Cluster::new(&model, &addresses(model.actors.len())?)?;
-                // Without a bound on ballots, any server may lead, so each gets every command.
+                // Send every command to every server, because with unbounded ballots any may lead.
                 let commands = cluster.requests.iter().map(|it| it.1.clone());
                 cluster.requests = itertools::iproduct!(0..model.actors.len(), commands).collect();
                 Ok(cluster)

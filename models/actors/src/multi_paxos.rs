@@ -53,7 +53,7 @@ pub fn model(
     size: Size,
     code: Code<MultiPaxos, dyn Rules>,
 ) -> ActorModel<Node<MultiPaxos>, (), History> {
-    // The flow-control window is minimal, so that a leak in it blocks the next command.
+    // Use a minimal flow-control window, so that a failure to free capacity blocks a command.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: MESSAGE_BYTES_MAX,
@@ -143,7 +143,7 @@ fn record(_: &(), history: &History, sent: Envelope<&MessageOf<MultiPaxos>>) -> 
     Some(history.iter().cloned().chain(chosen).collect())
 }
 
-/// No log uses slot 0, so the history uses it for the commands that leaders have received.
+/// The history records submitted commands under this dummy slot. Real slots start at 1.
 const SUBMITTED: Slot = 0;
 
 fn record_request(
@@ -181,8 +181,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot to compare with `--ballots`. For a new pre-candidate, this is its next ballot,
-/// because a bound may disable an election timeout but not the delivery of a pre-vote.
+/// The ballot to compare with `--ballots`. A new pre-candidate counts with the ballot that it will
+/// campaign for, because the bound can block its election timeout but cannot block later pre-votes.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.
@@ -229,8 +229,8 @@ fn deadline(size: Size) -> Duration {
         }
 }
 
-/// Whether a leader exists, and every running server has promised the leader's ballot and committed
-/// the leader's whole log. The log may have no command, because the network may lose every request.
+/// True if there is a leader whose ballot all running servers have promised, and whose whole log
+/// they have committed. The log need not contain a command, because every request may be lost.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

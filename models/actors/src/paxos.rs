@@ -183,8 +183,8 @@ fn has_adopted(state: &State<char>) -> bool {
 
 // Liveness (§2.4)
 
-/// Allows one back-off per round, for `size.ballots` rounds plus one more for each proposer. Adds
-/// two resend periods: one for a lost message, and one for the learner's inquiry.
+/// The time allowed for a decision. It covers `ballots + proposers` rounds of back-off, and two
+/// resend periods: one for a lost message, and one for the learner's inquiry.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);

@@ -51,7 +51,7 @@ type Log = raft::Log<u8>;
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // Keep the in-flight window minimal, so that a leader that leaks window slots visibly stalls.
+    // Keep the flow-control window minimal, so that a leader stalls if it fails to free a slot.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: if size.single_entries {
@@ -98,7 +98,7 @@ pub fn check(size: Size, code: Code<Raft, dyn Rules>) -> Check<Raft, History> {
         .invariant("State Machine Safety", |it| {
             it.history(commits_agree).each_pair(applied, machines_agree)
         })
-        // Witnesses show that the bounds leave room for the interesting runs.
+        // These reachability checks show that the bounds allow the interesting runs.
         .witness("all servers apply all commands", |it| {
             it.all_actors(move |own| {
                 own.commit > 0 && applied(own).0.len() == usize::from(size.commands)
@@ -175,7 +175,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
     Some(next)
 }
 
-/// Lets a command reach only a leader that has not logged it yet. This keeps the logs finite.
+/// Accepts a command only if `server` leads and has not logged it yet. This keeps the logs finite.
 fn admits(server: &Server, request: &Request<Register>) -> bool {
     let mut entries = server.log.entries().map(|(_, entry)| entry);
     let is_logged = entries
@@ -196,8 +196,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term to compare with `--terms`. A pre-candidate counts as being in its next term, because a
-/// bound may disable the timeout that starts a campaign, but not the delivery of a pre-vote.
+/// The term that `--terms` bounds. A pre-candidate counts as being in its next term. Otherwise the
+/// bound would have to block a pre-vote's delivery, and bounds must not block deliveries.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,
@@ -281,8 +281,8 @@ fn deadline(size: Size) -> Duration {
     stepping_down + longest * size.servers.max(3).into()
 }
 
-/// True if there is a leader whose term and fully committed log all running servers share. The log
-/// need not contain a command, because the network may lose every request.
+/// True if all running servers have a leader's term and log, and have committed that whole log. The
+/// log need not contain a command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;
@@ -356,7 +356,7 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
                 _ => false,
             }
         })
-        // For `--rounds`: only the logs and the commits of one term can affect later terms.
+        // For `--rounds`: a term affects later terms only through the logs and the commits.
         .rounds(|server| server.term, |server| (log(server), server.commit))
         .history_key(|history| history.committed.clone());
     if size.rounds {

@@ -54,7 +54,7 @@ impl LogSettings {
         }
     }
 
-    /// The checker's tick: 1 ms, or 0.5 ms if needed to represent 1.5 times the election timeout.
+    /// The checker's unit of time: 1 ms, or 0.5 ms if `1.5 * election_milliseconds` is fractional.
     pub fn resolution(self) -> Duration {
         milliseconds(1) / (1 + self.election_milliseconds % 2)
     }

@@ -113,8 +113,8 @@ fn encoded<P: Protocol>(disk: &P::Durable) -> serde_json::Result<Vec<u8>> {
     serde_json::to_vec(&disk.records())
 }
 
-/// Replaces the file atomically. Stateright's own `save` truncates the file first, so a kill could
-/// erase all records.
+/// Replaces the storage file atomically. Stateright's own `save` truncates the file first, so
+/// killing the process could erase all records.
 fn save<P: Protocol>(address: SocketAddrV4, disk: &P::Durable) -> std::io::Result<()> {
     let file = file_of(address);
     let temporary = format!("{file}.new");

@@ -44,7 +44,7 @@ use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 /// The protocol that the nodes run.
 pub type TwoPhaseCommit = quorate::two_phase_commit::TwoPhaseCommit<&'static dyn Rules>;
 
-/// The first id that a new coordinator assigns.
+/// The first transaction id that the coordinator assigns.
 const TRANSACTION: TransactionId = TransactionId {
     epoch: 1,
     number: 1,
@@ -170,7 +170,7 @@ fn admits(state: &State, request: &Request) -> bool {
 }
 
 // Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
-// AC4 (all commit if nothing fails) needs always-accurate timeouts, and is left to `cargo models`.
+// AC4 (all commit if nothing fails) needs always-accurate timeouts. Only `cargo models` checks it.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {
@@ -194,7 +194,7 @@ fn all_voted_yes(size: Size, history: &History) -> bool {
 
 // Liveness
 
-/// No prepared participant still awaits the decision: AC5 (termination) for those that voted Yes.
+/// AC5 (termination), restricted to participants that voted Yes: none still awaits the decision.
 fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Participant(it) => {
@@ -204,7 +204,7 @@ fn nobody_is_in_doubt(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     })
 }
 
-/// The coordinator has no open transaction. A commit stays open until all have acknowledged it.
+/// The coordinator has no open transaction. A commit is open until all participants acknowledge it.
 fn coordinator_is_idle(running: &Running<'_, Node<TwoPhaseCommit>>) -> bool {
     running.iter().all(|(_, state)| match state {
         State::Coordinator(it) => it.transactions.is_empty(),

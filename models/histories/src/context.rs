@@ -1,4 +1,4 @@
-//! Metadata of a history: its object type, its operations' source lines, and hints on violations.
+//! Metadata of a history: its object type, its source lines, and possible causes of a violation.
 
 use clap::ValueEnum;
 use serde::Serialize;

@@ -226,8 +226,8 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         }
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
-        // Choose which pending operations returned in the previous phase. At least one must return,
-        // because the two phases would otherwise be equivalent to a single phase.
+        // Choose which pending operations returned at time `phase - 1`. At least one must return,
+        // because the two time steps would otherwise be equivalent to one.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -441,10 +441,10 @@ impl AddedCommand for LatticeCommand {
 /// The expected relation between two models, and the result of testing it.
 #[derive(Debug, Serialize)]
 pub struct Relation {
-    /// The first model.
+    /// The left side of the relation "`model` implies `other`".
     #[serde(serialize_with = "by_name")]
     pub model: Consistency,
-    /// The second model.
+    /// The right side of the relation.
     #[serde(serialize_with = "by_name")]
     pub other: Consistency,
     /// Whether `other` is expected to admit every history of `model`.

@@ -199,7 +199,7 @@ impl Notation for Map {
         Ok(Self { absent })
     }
 
-    /// Infers that absent keys read as `""` if some read returns `""` and no read returns nil.
+    /// If some read returns `""` and none returns nil, infers that absent keys have the value `""`.
     fn inferred(self, operations: &[Call<Self>]) -> Self {
         let mut values = operations.iter().filter_map(|call| match &call.response {
             Some(MapResponse::Value(value)) => Some(value),

@@ -56,9 +56,9 @@ impl<'a> Layout<'a> {
         let moments: Vec<u64> = moments.sorted().dedup().collect();
         let rank = |moment: u64| moments.partition_point(|other| *other < moment);
         let room = |operation: &ToldOperation| operation.text.chars().count() + 2 * ROOM + 2;
-        // Assign a column to each moment, from left to right. An operation's end must leave room
-        // for its label. Its start must clear the previous label in the same row, even if that
-        // earlier operation never returned.
+        // Assign a column to each event time, from left to right. An operation must be wide enough
+        // for its label. It must also start after the previous label in its row, even if the
+        // previous operation never returned.
         let mut columns = vec![0; moments.len()];
         let mut open: Vec<usize> = vec![0; processes.len()];
         let row = |operation: &ToldOperation| {

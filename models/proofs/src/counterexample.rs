@@ -34,7 +34,7 @@ enum Atom {
     Argument(usize, Element),
 }
 
-/// The size of each sort, and the atoms that are true.
+/// A finite first-order structure. `sizes` has each sort's size, and `atoms` lists the true atoms.
 struct Model<'a> {
     query: &'a Query<'a>,
     specification: &'a Specification,
@@ -42,7 +42,8 @@ struct Model<'a> {
     atoms: Vec<Atom>,
 }
 
-/// Finds a minimal model of `query`, which must be satisfiable. EPR guarantees a finite model.
+/// Finds a minimal model of `query`, which must be satisfiable. A finite model exists because the
+/// query is in effectively propositional logic (EPR).
 pub(crate) fn smallest(
     query: &Query<'_>,
     solver: &Solver,
@@ -76,7 +77,7 @@ impl Model<'_> {
         Ok(())
     }
 
-    /// Repeatedly asks for a model with a strict subset of the facts, until no such model exists.
+    /// Asks the solver for a strict subset of the true `Fact` atoms, until no subset is a solution.
     fn minimise_facts(&mut self, solver: &Solver) -> Result<(), SolverError> {
         let (mut script, all) = (self.script(), self.all_atoms());
         let texts = all.iter().map(|&atom| self.text(atom)).collect_vec();

@@ -37,7 +37,7 @@ impl State {
 #[derive(Debug)]
 pub struct Evaluator {
     specification: Specification,
-    /// The elements of each sort, if they are fixed.
+    /// For each sort, its elements, or `None` if the sort is unbounded.
     fixed: Vec<Option<Vec<Element>>>,
 }
 
@@ -143,8 +143,8 @@ impl Evaluator {
         with_arguments(action, &named.collect_vec())
     }
 
-    /// Checks the axioms against the fixed sorts, and then the initial conditions against
-    /// [`Self::initial`]. Returns the description of the first one that is violated.
+    /// Returns the description of the first violated axiom or initial condition. Both kinds are
+    /// evaluated in the state [`Self::initial`], and the axioms come first.
     pub fn violated_axiom(&self) -> Option<&str> {
         let both = [&self.specification.axioms, &self.specification.initial];
         (both.into_iter()).find_map(|it| self.violated(&self.initial(), it).next())

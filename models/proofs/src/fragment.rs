@@ -29,7 +29,7 @@ pub(crate) fn check(specification: &Specification) -> Result<(), SpecificationEr
         edges: BTreeMap::new(),
         scope: Vec::new(),
     };
-    // Updates need no check, because they cannot contain quantifiers.
+    // An action's state updates need no check, because they cannot contain quantifiers.
     let guards = specification.actions.iter().flat_map(|it| &it.guards);
     let assumed = (specification.axioms.iter().chain(&specification.initial))
         .chain(guards)

@@ -36,7 +36,7 @@
 //! * `relation NAME(SORT, …)`: A relation with up to four arguments, none of them a set.
 //! * `define NAME(x: SORT, …) = FORMULA`: An abbreviation.
 //! * `axiom "…" FORMULA`: An assumption about the sorts. `prove` prints it, because it may exclude
-//!   sizes.
+//!   some sizes of a sort.
 //! * `assumption "…"`: An assumption that the actions embody, such as the kinds of faults. `prove`
 //!   only prints it.
 //! * `initially "…" FORMULA`: A condition on the initial state. A relation that no such condition
@@ -98,14 +98,14 @@ pub use solver::{Solver, SolverError};
 pub use specification::{Specification, SpecificationError};
 pub use verdict::{Failure, Proof, Warning};
 
-/// The text of the abstract two-phase commit.
+/// The source of the two-phase commit specification.
 pub const TWO_PHASE_COMMIT: &str = include_str!("protocols/two_phase_commit.spec");
-/// The text of the abstract Paxos.
+/// The source of the Paxos specification.
 pub const PAXOS: &str = include_str!("protocols/paxos.spec");
-/// The text of the abstract Raft.
+/// The source of the Raft specification.
 pub const RAFT: &str = include_str!("protocols/raft.spec");
 
-/// Each abstract protocol, with the name of its model.
+/// All specifications, as `(model name, source)`.
 pub const PROTOCOLS: &[(&str, &str)] = &[
     ("two-phase-commit", TWO_PHASE_COMMIT),
     ("paxos", PAXOS),

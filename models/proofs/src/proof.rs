@@ -115,7 +115,7 @@ fn question(query: &Query<'_>) -> String {
     }
 }
 
-/// Fails if there is no initial state, and warns of each sort that can have only one element.
+/// Fails if there is no initial state. Warns about each sort that is limited to one element.
 fn check_initial_states(
     specification: &Specification,
     solver: &Solver,

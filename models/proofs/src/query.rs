@@ -1,4 +1,4 @@
-//! The queries about one state or one step that make up a proof by induction.
+//! The SMT queries of a proof by induction. Each query is about one state or one step.
 
 use itertools::Itertools;
 

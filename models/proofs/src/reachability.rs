@@ -34,7 +34,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The prefix of the SMT names of the initial state's relations.
 const INITIAL: &str = "initial";
 
-/// Returns one warning for each action that is not shown to take effect.
+/// Tries to show that each action takes effect in some run, and warns about each one that may not.
 pub(crate) fn check(
     specification: &Specification,
     solver: &Solver,
@@ -118,8 +118,8 @@ impl Runs<'_> {
         })
     }
 
-    /// Returns a script in which the state [`OLD`] over-approximates the states that are reachable
-    /// using only the `live` actions.
+    /// Returns an SMT script in which the state [`OLD`] over-approximates the reachable states.
+    /// Only the actions in `live` may run.
     ///
     /// The state satisfies the invariant. Compared with the initial state, a relation may grow only
     /// if a live action adds to it. It may shrink only if a live action removes from it.

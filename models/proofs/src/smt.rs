@@ -12,8 +12,7 @@ pub(crate) const OLD: &str = "old";
 /// The name prefix for the relations of the state after the action.
 pub(crate) const NEW: &str = "new";
 
-/// The SMT constant for an element of a bounded sort. In an ordered sort, the constants ascend with
-/// `element`.
+/// The SMT constant for an element of a bounded sort. In an ordered sort, `element` is its rank.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
     format!("e{sort}.{element}")
 }
@@ -22,8 +21,7 @@ pub(crate) fn variable(number: usize) -> String {
     format!("v{number}")
 }
 
-/// Joins `parts` with `and` or `or`. Zero parts and one part are special cases, because SMT-LIB
-/// requires at least two operands.
+/// Applies `and` or `or` to any number of `parts`. SMT-LIB itself requires at least two operands.
 pub(crate) fn joined(operator: &str, parts: impl IntoIterator<Item = String>) -> String {
     match &parts.into_iter().collect_vec()[..] {
         [] => (operator == "and").to_string(),
@@ -62,7 +60,6 @@ pub(crate) struct Script<'a> {
     lines: Vec<String>,
 }
 
-/// These methods declare states and steps.
 impl<'a> Script<'a> {
     /// Begins a script that declares the sorts and asserts the axioms.
     ///
@@ -170,7 +167,6 @@ impl<'a> Script<'a> {
     }
 }
 
-/// These methods translate sorts, relations and formulas.
 impl Script<'_> {
     fn relations(&self) -> Range<usize> {
         0..self.specification.relations.len()

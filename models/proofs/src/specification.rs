@@ -29,9 +29,9 @@ pub enum SpecificationError {
     /// The syntax, a name or a sort is wrong.
     #[error("line {line}: {message}")]
     Text {
-        /// The line, from 1.
+        /// The 1-based line number.
         line: usize,
-        /// The mistake.
+        /// A description of the error.
         message: String,
     },
     /// The formulas are outside the decidable fragment. The string lists the cyclic alternations.
@@ -69,7 +69,7 @@ pub(crate) struct Variable {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Term {
     Variable(usize),
-    /// The least element of this ordered sort.
+    /// The least element of an ordered sort. Holds the sort's index.
     Zero(usize),
 }
 

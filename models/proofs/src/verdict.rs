@@ -24,7 +24,7 @@ pub struct Proof {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Failure {
-    /// An obligation is false.
+    /// The solver found a counterexample to a proof obligation.
     #[error("{0}")]
     Refuted(Counterexample),
     /// The solver gave no verdict on a query. The string describes the query.
@@ -65,7 +65,7 @@ impl Failure {
     }
 }
 
-/// A sign that a proved specification does not say what its author meant.
+/// A likely mistake in a specification whose proof succeeded.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Warning {
@@ -83,7 +83,7 @@ pub enum Warning {
         /// The action's name.
         action: String,
     },
-    /// An action is neither reached by a bounded search nor shown to be unreachable.
+    /// An action may be unreachable: a bounded search found no run in which it takes effect.
     #[error(
         "The action {action} may be unreachable. It takes effect in no run of up to {steps} steps \
          with up to {size} elements of each sort."

@@ -73,8 +73,8 @@ impl Clients {
         }
     }
 
-    /// Lists the requests, valid or not, that `process` may receive in any order. Each has a
-    /// maximum count (`None` is unlimited). All ids have epoch 1, before any coordinator restart.
+    /// Lists the valid and invalid requests for `process` under `RequestOrder::Any`. Each has a
+    /// maximum count (`None` is unlimited). All transactions are in the coordinator's first epoch.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);

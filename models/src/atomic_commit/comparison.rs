@@ -14,7 +14,7 @@ use crate::system::{Action, Environment, NetworkKind, System, SystemState, Timer
 /// The result of an exhaustive search of one protocol in one environment.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 pub struct Survival {
-    /// Whether no two processes decide differently.
+    /// True if all processes that decide reach the same decision.
     pub is_atomic: bool,
     /// Whether every participant that has voted Yes decides, provided that it eventually stays up.
     pub decides: bool,

@@ -1,4 +1,4 @@
-//! Measures the cost of a transaction on the model.
+//! Measures the cost of one transaction by running the atomic commit model.
 
 use quorate::atomic_commit::Request;
 use quorate::protocol::ProcessId;
@@ -12,8 +12,8 @@ use crate::system::SystemState;
 /// The number of participants in the measured transaction.
 pub const PARTICIPANTS: u16 = 2;
 
-/// The costs of a committed transaction, and of one that a participant aborts before voting.
-/// Counting starts at Begin. Message delays count only until the last participant decides.
+/// Measures two transactions: one commits, and in the other a participant aborts before voting.
+/// Counting starts at the `Begin` request. Message delays count until the last participant decides.
 pub fn costs<P>(model: &'static str, protocol: impl Fn() -> P) -> Vec<CostReport>
 where
     P: AnyAtomicCommit + 'static,
@@ -22,7 +22,7 @@ where
         asks: |at, request| !matches!(request, Request::Abort(_)) || at == ProcessId(1),
         begins: |_| true,
         ends: have_decided,
-        // The coordinator shares the node of the first participant.
+        // The coordinator is co-located with the first participant.
         node: |_, process| process.index().saturating_sub(1),
     };
     let runs = [("commits", false), ("aborts", true)].into_iter();

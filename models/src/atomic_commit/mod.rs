@@ -110,14 +110,14 @@ pub fn aborts(view: &View) -> bool {
 /// The bounds of an instance of two-phase or three-phase commit.
 pub(crate) fn bounds(parameters: &Value) -> Bounds {
     let sizes = Sizes::of(parameters).main("participants", "participant");
-    // Only `main` sizes appear in the short summary. One transaction is not worth listing there.
+    // The summary shows `main` parameters and hides `other` ones.
     match parameters["transactions"] == 1 {
         true => sizes.other("transactions", "transaction").bounds(),
         false => sizes.main("transactions", "transaction").bounds(),
     }
 }
 
-/// The settings for running two-phase or three-phase commit without bounds in the Explorer.
+/// The settings with which the Explorer runs an unbounded two-phase or three-phase commit.
 pub(crate) fn play(parameters: &Value) -> Play {
     Play {
         processes: Play::sum(parameters, &["participants"]).saturating_add(1),

@@ -27,7 +27,7 @@ mod shown;
 
 use parameters::{Parameters, SHARDS};
 
-/// A ledger on any atomic commit protocol, or a mutant of one.
+/// A ledger or a mutant ledger, built on any atomic commit protocol.
 pub trait AnyLedger: Like<Ledger<Self::Commitment>> + 'static {
     /// The underlying atomic commit protocol.
     type Commitment: Checked;
@@ -65,7 +65,7 @@ impl<P: Checked> AnyLedger for crate::mutant::Mutated<Ledger<P>> {
 /// The clients. They request each transfer once, and read at most one balance.
 #[derive(Clone, Debug)]
 pub struct Clients {
-    /// The changes of each transfer. A transfer's ticket is its index in this list.
+    /// The balance changes of each transfer, indexed by the transfer's request id (`Ticket`).
     pub transfers: Vec<Vec<Change>>,
     /// The shard and account whose balance is read, if any.
     pub reads: Option<(ProcessId, String)>,
@@ -74,7 +74,7 @@ pub struct Clients {
 /// The clients' requests and responses, and the shards' outputs.
 #[derive(Clone, Debug, Default, Eq, Hash, PartialEq)]
 pub struct View {
-    /// The tickets of the transfers that clients have requested.
+    /// The ids of the transfers that clients have requested.
     pub asked: BTreeSet<Ticket>,
     /// The outcomes that clients have received.
     pub finished: BTreeMap<Ticket, Decision>,
@@ -292,7 +292,7 @@ fn properties<P: AnyLedger>(parameters: &Parameters) -> Vec<Property<Model<P>>> 
     properties.into_iter().map(without_network).collect()
 }
 
-/// The liveness goal once faults end. The coordinator must recover, but one shard may stay down.
+/// The liveness property. Once faults end, the coordinator must be up, but one shard may stay down.
 fn goals<P: AnyLedger>() -> (Vec<Property<Model<P>>>, Settling<P>) {
     let is_idle = |process: &&Process<P>| match process.state().map(|state| &state.role) {
         Some(Role::Shard(shard)) => {

@@ -1,4 +1,4 @@
-//! Ledger mutants, each with the property that it violates and the instance that shows it. See also
+//! Mutants of the ledger. Each must violate a given property in a given instance. See also
 //! [`crate::two_phase_commit::mutants`] and [`crate::three_phase_commit::mutants`].
 
 use quorate::ledger::{Ledger, Message, Output, Record};

@@ -108,7 +108,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
+/// The named instances that need only the flags in `Parameters` and use the unreduced search.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

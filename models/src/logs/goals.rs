@@ -15,7 +15,7 @@ properties! {
     pub(crate) SERVES = "a settled cluster responds to a new command and a new read";
 }
 
-/// A new client that starts after faults end. No other client uses its id, ticket or command.
+/// The id, ticket and command of the client in `new_work`. No other client uses them.
 const CLIENT: ClientId = ClientId([0x80; 16]);
 const TICKET: Ticket = 1000;
 const COMMAND: u8 = 200;
@@ -81,8 +81,8 @@ fn settled_leader<'a, P: AnyLog>(
 /// Scripts a client that starts after faults end. It opens a session, writes, and then reads.
 ///
 /// The client retries only when a new leader is elected, so a refusal or a lost response shows up
-/// as a liveness violation. Its two log entries also suffice to detect a leaked slot in a
-/// flow-control window of size two.
+/// as a liveness violation. The client adds two log entries. That is enough to detect a leader that
+/// fails to free a slot in a flow-control window of size two.
 fn new_work<P: AnyLog>() -> NewWork<P> {
     fn common<P: AnyLog>(output: &P::Output) -> Output<Register> {
         output.clone().into()

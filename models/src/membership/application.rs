@@ -34,7 +34,7 @@ const WRITER: u16 = 0;
 
 type AnyProposal = Proposal<OrMembership<u8>>;
 
-/// Models the operator, who changes the membership, and the register's clients.
+/// Models the register's clients and an operator who changes the membership.
 pub struct Operator {
     parameters: Parameters,
     /// The servers' rules. The bounds and some properties use them to predict a server's behaviour.
@@ -114,7 +114,7 @@ impl View {
     }
 }
 
-/// The membership that starts a change from `base` to `goal`, even if that change is invalid.
+/// The first configuration of a change from `base` to `goal`. The change may be invalid.
 fn change(base: Membership, goal: ProcessSet) -> Membership {
     base.change_to(goal).unwrap_or_else(|_| {
         let mut invalid = base;
@@ -169,9 +169,9 @@ impl Operator {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
 
-    /// Proposes a change to each voter set in `--goals` that no leader has accepted yet. A change
-    /// may start from the initial membership, or from the first or last membership of any accepted
-    /// change. A proposal may therefore be outdated or premature.
+    /// Lists the proposals whose target is a voter set in `--goals`, except targets that a leader
+    /// has accepted. A change may start from the initial membership, or from the first or last
+    /// membership of any accepted change. A proposal may therefore be outdated or premature.
     fn changes(&self, view: &View) -> Vec<AnyProposal> {
         let later = view
             .changes()
@@ -455,8 +455,7 @@ pub(super) fn running(state: &ModelState) -> ProcessSet {
     state.live().map(|(id, _)| id).collect()
 }
 
-/// Whether the running servers form a quorum according to each running server's latest membership.
-/// Returns false if all servers are down.
+/// Whether each running server's newest configuration has a running quorum. False if all are down.
 pub(super) fn has_quorums(operator: &Operator, state: &ModelState) -> bool {
     let up = running(state);
     let is_served = |(_, server)| has_majorities(operator.members(server).latest, up);

@@ -18,7 +18,7 @@ use crate::raft;
 use crate::refinable::settles::SETTLES;
 use crate::refinable::{Refinement, Settles};
 
-/// The models of Raft's membership changes.
+/// Declares the model of Raft's membership changes.
 #[derive(Clone, Copy, Debug)]
 pub struct MembershipEntry;
 

@@ -21,9 +21,9 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate. Also, a
-/// minority must not reach the model's term limit by campaigning repeatedly. That takes Pre-Vote or
-/// `--stabilises`, which bounds the campaigns before stabilisation.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and a minority
+/// must not use up the model's terms with failed elections. Pre-Vote prevents those elections, and
+/// `--stabilises` limits their number.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
@@ -45,7 +45,7 @@ pub(super) fn properties(parameters: &Parameters) -> Vec<Property<Model>> {
     }
 }
 
-/// The liveness goals on an unreliable network, once faults end. Any one server may stay down.
+/// The liveness properties that must hold once faults end. Any one server may stay down.
 pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<MutatedRaft>) {
     let servers = (0..).map(ProcessId).take(parameters.servers());
     (

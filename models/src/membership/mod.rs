@@ -1,6 +1,6 @@
-//! Models Raft while an operator changes its members and a client uses it.
+//! Models a Raft cluster that serves a client while an operator changes the membership.
 //!
-//! Log entries name servers, so this model has no symmetry reduction.
+//! This model has no symmetry reduction, because its log entries contain server ids.
 
 use std::num::NonZeroU16;
 

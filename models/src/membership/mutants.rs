@@ -1,4 +1,4 @@
-//! Membership mutants, each with the property that it violates and the instance that shows it.
+//! Membership mutants. Each names the property that it violates and an instance that finds the bug.
 
 use std::sync::Arc;
 

@@ -313,7 +313,6 @@ pub(super) fn memberships(
     })
 }
 
-/// Whether `log` has an entry of `term` at `index`, or its snapshot covers `index`.
 fn has(log: &Log<OrMembership<u8>>, index: Index, term: Term) -> bool {
     index < log.before().index || log.term(index) == Some(term)
 }
@@ -342,8 +341,8 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
 }
 
 /// Checks that every surviving quorum can elect a leader: one of its servers may campaign, and has
-/// a log recent enough to win. A set of running servers counts as a quorum if it is one in the
-/// latest configuration of each of its members.
+/// a log recent enough to win. A set of running servers qualifies if each member's newest
+/// configuration considers the set a quorum.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state
@@ -396,8 +395,8 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// Checks that a leader's message restarts the follower's minimum election timeout, which runs on
-/// `Timer::Heartbeat`. The model has no clock, so its other properties just assume this restart.
+/// Checks that a leader's message restarts `Timer::Heartbeat`, which a follower uses as its minimum
+/// election timeout. The model has no clock, so its other properties just assume this restart.
 fn restarts_minimum_timeout(
     envelope: &Envelope<Message<Machine>>,
     receiver: &State<Machine>,

@@ -1,4 +1,4 @@
-//! Maps the steps of Multi-Paxos in one slot to the actions of single-decree [`PAXOS`].
+//! Maps Multi-Paxos, restricted to one slot, to the actions of single-decree [`PAXOS`].
 //!
 //! A promise or a vote takes effect in the abstract state when its record becomes durable. If the
 //! server reveals it in a message before then, it takes effect when that message is sent. The
@@ -138,7 +138,7 @@ impl Abstraction<Paxos> for Mapping {
                 }
                 state.perform("accept", &[server.0.into(), number(ballot), value]);
             }
-            // An acknowledgement stands for a vote, unless the slot is known to be chosen.
+            // An acknowledgement counts as a vote, unless the slot's value is already learned.
             Meaning::Acknowledges(server, ballot) => {
                 let voter = [server.0.into(), number(ballot)];
                 if !state.has("vote", &voter) && !state.has("learned", &[]) {

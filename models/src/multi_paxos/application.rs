@@ -22,8 +22,8 @@ use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 /// The index of the rule for discarding obsolete requests. Rule 0 discards obsolete responses.
 const REQUESTS: usize = 1;
 
-/// In the star topology (`--star`), every server except the hub starts with this vote on disk. The
-/// second server owns the vote's ballot.
+/// In the star topology (`--star`), every server except the hub starts with this accepted proposal
+/// on disk. Its ballot belongs to the second server.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -42,7 +42,7 @@ pub(super) struct Clients {
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub(super) struct View {
     pub clients: raft::View,
-    /// Each applied value with its slot, and the lowest ballot in which it was applied.
+    /// Maps each applied (slot, value) to the lowest ballot in which it was applied.
     pub chosen: BTreeMap<(Slot, Entry<u8>), Ballot>,
 }
 

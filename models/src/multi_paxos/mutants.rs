@@ -1,4 +1,4 @@
-//! Bugs of Multi-Paxos, each with the property that it must violate and the instance that shows it.
+//! Multi-Paxos mutants. Each names the property that it must violate, and the instance to check.
 
 use quorate::multi_paxos::{
     Ballot, Durable, Message, MultiPaxos, Phase, Published, Record, Role, Rules, Slot, State,
@@ -52,7 +52,7 @@ const fn mutant(
     }
 }
 
-/// An acceptor that lacks the requested slots reports that it has no votes.
+/// An acceptor that has compacted the requested slots reports that it has no votes.
 fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effects) -> Effects {
     instead(all, |message| match *message {
         Message::Compacted { ballot, .. } => Some(Message::Promise {
@@ -65,7 +65,7 @@ fn reports_nothing_compacted(_: &State<Register>, _: &State<Register>, all: Effe
     })
 }
 
-/// A promise reports votes from the first slot on, although the candidate requested later slots.
+/// A `Promise` carries the log's first votes instead of the votes for the requested slots.
 fn reports_from_the_start(_: &State<Register>, now: &State<Register>, mut all: Effects) -> Effects {
     for effect in &mut all {
         if let Effect::Send { message, .. } = effect
@@ -135,7 +135,7 @@ fn resends_without_asking(_: &State<Register>, now: &State<Register>, mut all: E
     all
 }
 
-/// Recovery truncates the log as Raft does: it drops trailing votes below the log's highest ballot.
+/// Recovery truncates as Raft does: it drops trailing votes whose ballot is not the log's highest.
 fn truncates(_: ProcessId, disk: &mut Durable<Register>) {
     let highest = disk.log.votes().map(|(_, ballot, _)| ballot).max();
     let records = std::mem::take(disk).records();

@@ -1,4 +1,4 @@
-//! The invariants, witnesses and goals of Multi-Paxos.
+//! The safety, reachability and liveness properties of Multi-Paxos.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Durable, Leader, Message, Record, Role, State};
@@ -48,7 +48,7 @@ properties! {
     RESPONDS = "a client that retries eventually gets its response";
 }
 
-/// The invariants and witnesses that apply under these parameters.
+/// The safety and reachability properties that apply under these parameters.
 pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
     let Parameters {
         servers,
@@ -141,7 +141,7 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
     own.chain([queues::within(limits)]).collect()
 }
 
-/// The liveness goals once faults end. Any minority may stay down forever.
+/// The liveness properties, which assume that faults stop. Any minority may stay down forever.
 pub(super) fn goals(parameters: &Parameters) -> (Vec<Property<Model>>, Settling<Paxos>) {
     let commands = parameters.commands;
     let are_answered = Box::new(move |view: &View| view.clients.has_answers(commands));
@@ -272,7 +272,7 @@ fn the_leader_stays(
         || steady_leader(model, next) == leader
 }
 
-// Witnesses
+// Reachability
 
 /// The state of a candidate before and after the step in which it becomes the leader.
 fn elected<'a>(before: &'a Server, now: &'a Server) -> Option<[&'a State<Register>; 2]> {
@@ -290,7 +290,7 @@ fn commits_shared_votes(before: &Server, now: &Server) -> bool {
     elected(before, now).is_some_and(|[before, now]| now.commit > before.commit)
 }
 
-/// Whether the leader has chosen a transfer target that has the whole log.
+/// True if the leader is transferring leadership to a server that has the whole log.
 fn hands_over(_: &Server, now: &Server) -> bool {
     leading(now).is_some_and(|(state, leader)| {
         let target = leader.transfer.and_then(|it| it.to);

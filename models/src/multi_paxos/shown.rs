@@ -1,4 +1,4 @@
-//! Shows a server's role, promise and log of votes in the Explorer.
+//! Shows a server's role, promised ballot and accepted entries in the Explorer.
 
 use quorate::multi_paxos::{self, Durable, Role, State};
 use quorate::protocol::ProcessId;

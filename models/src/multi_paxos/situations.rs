@@ -219,8 +219,7 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // The refinement check follows the first slot until its value is chosen, so a commit
-        // exercises that check.
+        // The refinement check tracks the first slot until it is chosen, so a commit exercises it.
         "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }

@@ -66,7 +66,7 @@ impl View {
 
 impl Clients {
     /// The value that `proposer` proposes. Within a round, higher ballots get lower values. This
-    /// exposes a proposer that adopts the highest value instead of the highest ballot's value.
+    /// exposes the bug of choosing a vote by its value instead of by its ballot.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -279,8 +279,8 @@ where
     }
 }
 
-/// True if `proposer` has durably started a higher ballot, or if it has left the phases of `ballot`
-/// that satisfy `progress`. A proposer never returns to an earlier phase, even after a crash.
+/// True if `proposer` will never again be in `ballot` with `progress` true. The test relies on two
+/// facts: its ballot on disk only grows, and it never repeats a phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,

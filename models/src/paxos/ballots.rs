@@ -10,7 +10,7 @@
 //! occur.
 //!
 //! With three proposers, gaps of any size matter, because a rejected proposer may not know the
-//! third one's ballot. The limit is therefore [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
+//! third one's ballot. So [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX) limits the proposers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +42,7 @@ pub fn raised<P: AnyPaxos>(
     model.renamed(state, &BallotNumbering, |numbers, _| raised_rounds(numbers))
 }
 
-/// Like [`canonical`], but with an explicit limit on the size of gaps.
+/// Like [`canonical`], but caps each gap between consecutive ballots at `gap_max` rounds.
 pub fn canonical_with_gaps<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,

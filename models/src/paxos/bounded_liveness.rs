@@ -120,7 +120,6 @@ fn has_ballots(parameters: &Parameters) -> bool {
     !environment.recovery || parameters.ballots > u64::from(environment.crashes)
 }
 
-/// Whether enough acceptors stay up, or come up again.
 fn has_quorum(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let majority = parameters.acceptors / 2 + 1;
@@ -132,7 +131,7 @@ fn has_quorum(parameters: &Parameters) -> bool {
     environment.recovery || needed.into_iter().all(|needed| left >= needed)
 }
 
-/// Whether a learner can recover missed or forgotten votes, by inquiring or from the network.
+/// True if lost votes cannot block a learner, for example because it can ask the acceptors again.
 fn is_heard(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let crashes = environment.crashes > 0;
@@ -147,7 +146,7 @@ fn is_heard(parameters: &Parameters) -> bool {
     parameters.inquiries || !is_lossy || !forgets && parameters.learners == 1
 }
 
-/// Whether some learner, and some proposer that has a proposal, are each up or able to recover.
+/// True if both a learner and a proposer with a value are available (up, or able to recover).
 fn may_decide<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let recovers = model.environment().recovery;
     let proposes = state

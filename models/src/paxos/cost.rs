@@ -18,8 +18,8 @@ type Decree = SystemState<MutatedPaxos, Clients>;
 /// first covers both phases, starting at the request. The second covers only phase 2. Both count
 /// message delays until the learner knows the value.
 ///
-/// The second report is the cost per decree in a sequence, because a leader requests promises only
-/// once for all future decrees (Lamport 2001, §3).
+/// The second report is also the cost per value in Multi-Paxos, where a leader runs phase 1 only
+/// once for all future values (Lamport 2001, §3).
 pub fn costs(model: &'static str, acceptors: u16) -> Vec<CostReport> {
     let parameters = Parameters {
         proposers: 1,

@@ -176,8 +176,8 @@ impl Declaration for PaxosEntry {
                 &format!("{own} {inquiries}"),
             )
         };
-        // Try unbounded ballots (`--ballots 0`) first, because they are renumbered, which gives
-        // fewer states. They are valid only with few proposers and `--link-max 1`.
+        // Try unbounded ballots (`--ballots 0`) first, because renumbering them saves states. That
+        // setting is valid only with few proposers and `--link-max 1`.
         let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.

@@ -125,8 +125,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// Maps the index `case` to a proposer or a learner. Liveness is checked once for each of these
-/// processes. The proposers have the lowest indices, and the learners follow.
+/// Returns the process at index `case` in the list of all proposers followed by all learners.
+/// Liveness is checked once for each of these processes.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();

@@ -1,4 +1,4 @@
-//! Bugs of Paxos, each with the property that it must break and the instance that shows it.
+//! Paxos mutants. Each names the property that it violates and an instance that exposes its bug.
 
 use quorate::paxos::{Ballot, Message, Paxos, Phase, Published, Quorums, Record, Rules, Timer};
 use quorate::protocol::{Effect, ProcessId, ProcessSet};

@@ -13,9 +13,9 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// Returns every variant of the messages in `sent` that differs only in the rounds of its ballots.
-/// Each variant keeps the owners and the order of its ballots. Rounds range from 0, which is below
-/// any real ballot, to the highest round in `sent`.
+/// Returns copies of the messages in `sent`, with their ballots' round numbers replaced in every
+/// order-preserving way. Each ballot keeps its proposer. Round numbers range from 0, which is below
+/// any real ballot, to the highest in `sent`.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

@@ -208,7 +208,7 @@ impl Parameters {
         self.ballots == 0
     }
 
-    /// Whether properties can inspect every message ever sent, except obsolete ones.
+    /// Whether the network keeps each message until it is obsolete, so properties can inspect it.
     pub fn keeps_proposals(&self) -> bool {
         self.environment.network == NetworkKind::Set && self.environment.drops == 0
     }
@@ -217,7 +217,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
+/// The named instances that use the full search and set only the fields of `Parameters`.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

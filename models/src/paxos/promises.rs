@@ -132,7 +132,7 @@ fn forces_first<P: AnyPaxos>(step: &ProtocolStep<'_, P>) -> bool {
     !is_changed || !matches!(first, Some(Effect::Send { .. }))
 }
 
-/// The learner's latest known vote from `acceptor`, including a vote received in `step`.
+/// The highest vote that the learner has received from `acceptor`, up to and including `step`.
 fn vote<P: AnyPaxos>(step: &ProtocolStep<'_, P>, acceptor: ProcessId) -> Option<Vote<Value>> {
     let State::Learner(Learner::Counting(votes)) = step.before else {
         return None;

@@ -16,8 +16,8 @@ properties! {
         title "Running learners and proposers learn, if such a proposer has a value";
 }
 
-/// Returns the liveness property and the sets of processes that may crash permanently. At least one
-/// proposer, one learner and a quorum of acceptors for each phase must stay up.
+/// Returns the liveness property and the sets of processes that may crash permanently. One proposer
+/// and one learner must stay up. So must a phase 1 quorum and a phase 2 quorum of acceptors.
 pub(super) fn goals<P: AnyPaxos>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {

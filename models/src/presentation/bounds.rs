@@ -1,4 +1,4 @@
-//! Describes an instance's bounds. Each model gives its sizes; this module adds the environment.
+//! Describes an instance's bounds: the model's own counts, such as servers, and the environment.
 
 use itertools::Itertools;
 use serde_json::Value;
@@ -26,25 +26,24 @@ impl<'a> Sizes<'a> {
         }
     }
 
-    /// Adds a count such as "2 terms" to both `full` and `brief`.
+    /// Adds a count such as "2 terms" to both the full text and the summary line.
     pub fn main(self, parameter: &str, noun: &str) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.briefly(text.clone()).note(text)
     }
 
-    /// Adds a count such as "2 terms" to `full` only.
+    /// Adds a count such as "2 terms" to the full text only.
     pub fn other(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, noun, |count| count)
     }
 
-    /// Formats a count such as "2 terms", passes it through `phrase`, and adds the result to the
-    /// full text.
+    /// Like `other`, but rewords the count with `phrase`.
     pub fn phrase(self, parameter: &str, noun: &str, phrase: fn(String) -> String) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.note(text.map(phrase))
     }
 
-    /// Adds the number of terms or ballots that may be used only after faults end.
+    /// Adds a phrase such as "2 more terms after faults end" to the full text.
     pub fn left(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, &format!("more {noun}"), |it| {
             it + " after faults end"

@@ -1,4 +1,4 @@
-//! Helpers for describing a model in reports, `--help` and the Explorer. They depend on no model.
+//! Shared helpers for describing a model in reports, `--help` and the Explorer.
 
 use quorate_checker::presentation::{Headline, Presentation};
 

@@ -105,8 +105,8 @@ fn of_message(envelope: &Envelope<Message<Register>>) -> Option<Meaning<'_>> {
     })
 }
 
-/// Encodes an entry as an abstract value. Different entries of a model get different values. A
-/// command without a session is encoded as the command itself.
+/// Encodes a log entry as a number that is unique within the model. A command without a client
+/// session keeps its own value.
 pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     number(match *entry {
         Entry::NoOp => 0,
@@ -140,8 +140,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Looks up the vote request identified by `request`, which is `[candidate, term]`. Performs
-    /// `action` with the arguments in `first`, followed by that request's last log index and term.
+    /// Performs `action(first.., index, term)`. The last two arguments are the log position in a
+    /// vote request. `request` identifies that vote request as `[candidate, election term]`.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();

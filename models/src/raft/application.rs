@@ -25,9 +25,9 @@ use crate::system::{
     Timers,
 };
 
-/// The index of the second rule for discarding obsolete messages (rule 0 discards late responses).
-/// It discards a request that the receiver will always reject, once the sender has reached the
-/// model's highest term.
+/// The index of a rule for discarding obsolete messages. Once a sender has reached the model's
+/// highest term, this rule discards its requests that the receiver will always reject. Rule 0
+/// discards late responses.
 const REJECTED: usize = 1;
 
 /// The clients, which request writes, reads and log compactions.
@@ -47,8 +47,8 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// For each index, maps the term of each committed entry to the lowest term in which a server
-    /// reported that commit. In a correct run, each index has just one entry.
+    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
+    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each proposal was made. A refusal decrements the count, except under
     /// `RequestOrder::Any`. Clients that retry at every leader use `asked` instead.
@@ -165,7 +165,6 @@ impl View {
         proposed.map(|(origin, _)| origin)
     }
 
-    /// The number of times that an entry was proposed, excluding refusals.
     fn times(&self, entry: &Proposal<u8>) -> u8 {
         self.proposed.get(entry).copied().unwrap_or(0)
     }
@@ -189,7 +188,7 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// The single request under `RequestOrder::Any`: server `i` gets command `i + 1`, if it exists.
+    /// Under `RequestOrder::Any`, server `i` gets only command `i + 1`, if there are that many.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -258,7 +257,7 @@ impl Clients {
         entries
     }
 
-    /// Whether a server is up, or may come up again.
+    /// True if the server is up or if it may recover.
     pub fn takes_part<P: Protocol>(
         &self,
         environment: &Environment,
@@ -268,8 +267,8 @@ impl Clients {
         !self.is_absent(server) && (environment.recovery || process.is_up())
     }
 
-    /// Whether `term` is at least `ahead_max` above the term of the slowest server. The model then
-    /// allows no campaign for a higher term.
+    /// Whether `term` is at least `ahead_max` above the lowest term of any server that
+    /// `takes_part`. The model then allows no campaign for a higher term.
     pub fn is_far_ahead<P>(
         &self,
         environment: &Environment,
@@ -549,7 +548,7 @@ where
     fn spent_rules(&self) -> usize {
         match (self.forgets_spent, self.terms) {
             (false, _) => 0,
-            // Count only the rules before `REJECTED`, because it needs a bound on terms.
+            // Leave out the last rule, `REJECTED`, which needs a bound on terms.
             (true, 0) => REJECTED,
             (true, _) => REJECTED + 1,
         }
@@ -587,8 +586,8 @@ where
         }
     }
 
-    /// Prevents the search from merging states whose messages differ in vote requests, granted
-    /// votes, or the last command of an `AppendEntries` (including its index and term).
+    /// Lets the search merge two states only if their messages agree on: vote requests, granted
+    /// votes, and the last command of each `AppendEntries` (with its index and term).
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -606,8 +605,8 @@ where
         }
     }
 
-    /// Estimates how far a server has advanced, which determines the search order. The factor 12
-    /// weights this estimate against the size of `View`, which the search adds to it.
+    /// Estimates how far a server has advanced. The search orders states by these estimates plus
+    /// the size of the clients' record (`View`). The factor 12 sets the relative weight.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)

@@ -25,7 +25,7 @@ pub(super) fn allow<P: AnyRaft>(model: &mut Model<P>) {
     model.map_requests(move |view, requests| add(&clients, view, requests));
 }
 
-/// Extends `requests` with the batches that can be formed from its single requests.
+/// Combines the individual `requests` into batches, and appends the batches to `requests`.
 pub(crate) fn add(clients: &Clients, view: &View, requests: &mut Requests) {
     for server in (0..clients.servers).map(ProcessId) {
         let proposals = proposals(clients, view, server, requests);

@@ -1,8 +1,8 @@
 //! Liveness of Raft once faults end: one server eventually leads permanently, and all running
 //! servers eventually have every committed entry.
 //!
-//! Terms are bounded separately before and after faults end. If a run needs another term, the
-//! result is *inconclusive*, so no verdict depends on the bound.
+//! One bound limits the terms before faults end, and another limits them afterwards. If a run needs
+//! more terms, the result is *inconclusive*, so no verdict depends on the bound.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Request, Role};
@@ -178,7 +178,7 @@ pub(super) fn has_uncommitted<P: AnyRaft>(state: &ModelState<P>, server: Process
     last.is_some_and(|last| state.live().any(|(_, knows)| knows.commit < last))
 }
 
-/// Whether only the bound on terms prevents a server from campaigning.
+/// True if some running non-leader cannot campaign because it has reached the maximum term.
 pub(super) fn is_out_of_terms<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> bool {
     let clients = model.application();
     let terms = clients.terms + clients.terms_left;

@@ -14,7 +14,7 @@ use super::terms::Terms;
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{Application, Renumbering, System, SystemState};
 
-/// Checks the mutant on three servers, with every writer, reader and partition that separates them.
+/// Checks the mutant on three servers. Tries every partition between every writer and reader.
 pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
     attack(&Clients, || mutant.protocol(&Parameters::default()))
 }

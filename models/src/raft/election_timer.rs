@@ -37,7 +37,7 @@ fn restarts_correctly<P: AnyRaft>(
     if let (Message::RequestPreVote { .. }, Role::PreCandidate { .. }) =
         (&envelope.message, &receiver.role)
     {
-        // The property `ties::DEFERS` covers competing pre-candidates.
+        // Skip competing pre-candidates, because the property `ties::DEFERS` checks them.
         return true;
     }
     let is_from_leader = match envelope.message {

@@ -1,8 +1,8 @@
 //! Reachability properties for the situations that the Raft paper illustrates or guards against. A
 //! model that never reached them would check little.
 //!
-//! Each property applies only to the named instances with unchanged parameters. Situations shared
-//! with Multi-Paxos are in `logs/situations.rs`.
+//! Each property lists the instances that must reach it, and is skipped if their parameters are
+//! overridden. Situations shared with Multi-Paxos are in `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -52,7 +52,7 @@ properties! {
         title "A re-elected leader with a pending read gets a stale response";
 }
 
-/// An event, and the instances that must reach it.
+/// A situation from the Raft paper, and the instances that must reach it.
 #[derive_where(Debug)]
 pub struct Event<M: stateright::Model> {
     /// The reachability property. Its name cites the section or figure of the paper.
@@ -70,8 +70,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // Let a `Set` network match the Figure 8 instance, which has FIFO links of capacity 1. `Set`
-    // allows every run that those links allow, so it must reach the same events.
+    // Treat a `Set` network as FIFO with capacity 1, so that the parameters can match the Figure 8
+    // instance. `Set` allows every such FIFO run, so it must reach the same situations.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -89,7 +89,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
     happen.map(|event| event.property).collect()
 }
 
-/// All events.
+/// All situations that the model must reach.
 pub fn events<P: AnyRaft>() -> Vec<Event<Model<P>>> {
     let event = |name, condition, instances| Event {
         property: without_network(Property::holds(name, condition)),
@@ -240,7 +240,7 @@ fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> b
     })
 }
 
-/// Whether the predicate holds for the logs of a leader and one of its followers.
+/// Whether one server leads the other's term, and `holds(leader's log, follower's log)` is true.
 fn of_a_follower<P: AnyRaft>(
     one: &Process<P>,
     other: &Process<P>,

@@ -1,7 +1,7 @@
 //! Checks the rules that each server must obey at all times.
 //!
-//! Breaking a rule violates a safety property of the Raft paper (Figure 3) only after more terms
-//! and faults. Checking the rules exposes the bug immediately, and so in much smaller instances.
+//! A broken rule may take several more terms and faults to violate a safety property (Raft paper,
+//! Figure 3). Checking the rules exposes the bug immediately, so much smaller instances suffice.
 
 use itertools::Itertools;
 use quorate::protocol::Effect;

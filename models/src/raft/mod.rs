@@ -85,7 +85,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> Raft<Register, R
     raft.expect("valid parameters").with_extensions(extensions)
 }
 
-/// Builds the model of a protocol and its properties.
+/// Builds the model and the properties for `protocol`.
 pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     let mut of_fair_runs = bounded_liveness::properties(parameters);
@@ -117,7 +117,7 @@ pub fn model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Model<
     checked
 }
 
-/// Builds the model of elections with unbounded terms, and its properties.
+/// Builds the model and the properties for elections with no bound on the term.
 pub fn unbounded_model<P: AnyRaft>(parameters: &Parameters, protocol: P) -> Claimed<Unbounded<P>> {
     let fairness = liveness::fairness(parameters);
     let mut properties = liveness::properties(parameters);

@@ -1,4 +1,4 @@
-//! Bugs of Raft, each with the property that it must break and the instance that shows it.
+//! Mutants of Raft. Each must violate a given property in a given instance.
 
 use std::sync::Arc;
 
@@ -354,8 +354,8 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response seems to
-/// acknowledge the first round of read-index heartbeats in the server's current term.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response can be
+/// mistaken for an acknowledgement of read-index round 1 in the server's current term.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {

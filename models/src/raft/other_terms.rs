@@ -11,8 +11,8 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// Returns a copy of each message for every term from 0 to the highest term in `sent`. Term 0 is
-/// lower than the term of any real sender.
+/// Copies each message once per term, from 0 to the highest term in `sent`. No real sender has term
+/// 0, so that copy is older than every real message.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {
@@ -44,7 +44,7 @@ pub type Rename<'a> = &'a mut dyn FnMut(Kind, Term) -> Term;
 
 /// Reads and renames the terms in a protocol's states, records and messages.
 pub trait HaveTerms<P: Protocol> {
-    /// Yields the current term on the process's disk, and also the one in memory if it is running.
+    /// Yields the process's durable current term. A running process also yields its volatile one.
     fn current(process: &Process<P>) -> impl Iterator<Item = Term>;
 
     /// Renames the terms in a process.

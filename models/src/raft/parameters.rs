@@ -294,7 +294,7 @@ impl Parameters {
         self.is_quorum_without(lost)
     }
 
-    /// Whether some server is connected to a quorum whose logs are no more up to date than its own.
+    /// Whether the network topology and the initial logs allow some server to win an election.
     pub fn has_voters(&self) -> bool {
         // In a star network, a lagging hub cannot win. Any other server gets only its own vote and
         // the hub's. Two votes are a majority only if there are at most three servers.
@@ -424,7 +424,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
+/// The named instances that use the full search and set only the flags in `Parameters`.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

@@ -21,7 +21,7 @@ impl<M: StateMachine, P: Protocol<State = State<M>, Durable = Durable<M>>> RaftO
 /// lowest reporting term is kept. In a correct run, each index has just one entry.
 pub(crate) type Committed = BTreeMap<Index, BTreeMap<Term, Term>>;
 
-/// Records an output that reports an election or committed entries.
+/// Updates `leaders` or `committed` if a server's output announces an election win or a commit.
 pub(crate) fn record<M: StateMachine>(
     leaders: &mut BTreeMap<Term, ProcessSet>,
     committed: &mut Committed,
@@ -55,7 +55,7 @@ pub(crate) fn entries<C>(log: &Log<C>) -> impl Iterator<Item = (Index, Term, &En
         .map(|(index, (term, entry))| (index, term, entry))
 }
 
-/// The entries of a message with their indexes and terms.
+/// Pairs each entry with its index and term. The first entry directly follows `previous`.
 pub(crate) fn indexed<C>(
     previous: Position,
     entries: &Entries<C>,

@@ -115,8 +115,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // Check the durability of responses in two cases. `NetworkKind::Set` without drops keeps every
-    // response for inspection. Only `Disk::Buffered` can expose a missing fsync.
+    // Check the durability of responses if the network keeps them all for inspection. Also check it
+    // with `Disk::Buffered`, the only disk that can expose a missing fsync.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(
@@ -291,7 +291,7 @@ fn rounds_were_begun<P: AnyRaft>(
     leading(receiver).is_none_or(|(knows, leader)| knows.term != *term || *round <= leader.round)
 }
 
-/// Whether a read that a follower has confirmed still waits for the leader's first entry to commit.
+/// True if a follower has confirmed a read, but the read awaits the leader's first commit.
 fn a_read_waits<P: AnyRaft>(process: &Process<P>) -> bool {
     leading(process).is_some_and(|(_, leader)| {
         let answered = leader.progress.iter().map(|progress| progress.round).max();

@@ -1,4 +1,4 @@
-//! The liveness goals of Raft on an unreliable network, once faults end.
+//! The liveness properties of Raft under partial synchrony.
 
 use quorate_checker::Property;
 

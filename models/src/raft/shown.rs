@@ -5,7 +5,7 @@ use quorate::raft::{Durable, Role, State, StateMachine};
 use quorate_checker::shown::{Fact, Log, LogEntry, Mark, Value};
 use quorate_checker::words::words;
 
-/// The facts that the Explorer shows for the running server `me`, including its disk.
+/// Describes the volatile and durable state of the running server `me` for the Explorer.
 pub fn facts<M: StateMachine>(me: ProcessId, state: &State<M>, durable: &Durable<M>) -> Vec<Fact> {
     let role = match &state.role {
         // Omit the leader's fields here, because `matchIndex` and `nextIndex` appear below the log.

@@ -1,7 +1,7 @@
 //! Liveness of Raft when only the first server campaigns. Its election timer may fire at any time.
 //!
 //! Terms are bounded, so the candidate cannot retry forever and must win its last election. These
-//! properties therefore apply only if it gets a majority of the votes despite all faults.
+//! properties therefore apply only if the allowed faults cannot cost the candidate its majority.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::Role;
@@ -32,8 +32,8 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
-    // With `pre_vote` or `ignores_candidates`, a follower needs its own election timeout to give up
-    // on an old leader. A leadership transfer makes a second server campaign.
+    // These options need election timers on other servers. With `pre_vote` or `ignores_candidates`,
+    // only a timeout makes a follower abandon its leader. A transfer makes another server campaign.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()
@@ -52,7 +52,7 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
     );
     let mut properties = vec![Property::holds(ELECTED, elected)];
     let is_lossy = losses > 0 || environment.link_max > 0;
-    // Heartbeats that fire at any time can push every other message out of a bounded link.
+    // Asynchronous heartbeats can flood a bounded link and evict all other messages.
     let is_flooded = environment.link_max > 0 && environment.timers == Timers::Asynchronous;
     if parameters.replicates && !is_flooded && (parameters.heartbeats || !is_lossy) {
         let committed = Condition::leads_to(

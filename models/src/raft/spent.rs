@@ -10,8 +10,8 @@ use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 /// Whether `message` is a *late* response, which can no longer affect its receiver. `knows` is the
 /// receiver's volatile state, and `term` is its durable term.
 ///
-/// A response is late if it has an earlier term. A response in the receiver's own term is late if
-/// it conveys nothing but that term, or if it is a vote and the receiver's campaign is over.
+/// A response from an earlier term is always late. In the receiver's own term, `StaleTerm` and a
+/// refused vote or pre-vote are late. So is a granted vote, once the campaign is over.
 pub fn is_late<M: StateMachine>(
     message: &Message<M>,
     knows: Option<&State<M>>,
@@ -39,8 +39,8 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with the disk `durable` will always reject `request`. The rejection can affect
-/// the sender only by revealing a term above the sender's own.
+/// Whether a server with the disk `durable` will always reject `request`. The rejection affects the
+/// requester only if it carries a higher term than the requester's.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

@@ -1,6 +1,6 @@
-//! Properties of the [extensions](quorate::raft::Extensions) for stable leadership. A leader leads
-//! exactly as long as a quorum acknowledges its heartbeats. The network may partition, and timers
-//! are accurate.
+//! Properties of the [extensions](quorate::raft::Extensions) for stable leadership. A leader stays
+//! in office if and only if a quorum keeps acknowledging its heartbeats. The network may partition,
+//! and timers are accurate.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Message, Role};
@@ -25,7 +25,7 @@ properties! {
         title "No candidate deposes a leader that a majority follows";
 }
 
-/// Returns the property that a majority eventually has a leader, if the model has a permanent
+/// Returns the property that a majority eventually has a leader. It applies only with a permanent
 /// partition, accurate timers, heartbeats and pre-vote. One-way partitions also need `CheckQuorum`.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
@@ -44,8 +44,8 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
     })
 }
 
-/// Returns the property that no candidate deposes a leader with a majority, if the model has
-/// pre-vote, heartbeats and accurate timers, and no crashes or leadership transfers.
+/// Returns the property that a leader is not deposed while a majority follows it. The property
+/// needs pre-vote, heartbeats and accurate timers. Crashes and leadership transfers must be off.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
@@ -59,7 +59,7 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>>
     is_claimed.then(|| Property::holds(STAYS, Condition::every_step(the_leader_stays)))
 }
 
-/// Whether the network is partitioned, and a majority is up and connected in both directions.
+/// True if the network is partitioned and the running servers on one side form a majority.
 fn has_connected_majority<P: AnyRaft>(state: &ModelState<P>) -> bool {
     let beyond = state
         .live()
@@ -86,8 +86,8 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// Returns the leader that a majority follows, unless it has a rival. A rival is a server in a
-/// later term, or one that has a peer's vote or pre-vote or may get one from a message in flight.
+/// Returns the leader that a majority follows. Returns `None` if another server has a later term,
+/// holds a peer's vote or pre-vote, or may gain such a vote through a message in flight.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

@@ -1,4 +1,4 @@
-//! Treats election states as equivalent if they differ only in their term numbers.
+//! Treats Raft states as equivalent if they differ only in their term numbers.
 //!
 //! Servers only compare and increment terms, so shifting all terms equally preserves behaviour. A
 //! message whose term is below every server's is permanently stale, so its exact term is
@@ -22,9 +22,9 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// Renumbers the terms of `state` canonically. Log entries older than every server's current term
-/// get the lowest numbers, in order. All stale messages share the next number. The servers' current
-/// terms come after that.
+/// Renumbers the terms of `state` canonically. A term is stale if every server's current term is
+/// higher. Stale terms of log entries get the lowest numbers, in order. All stale terms of messages
+/// share the next number. The remaining terms follow.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -52,8 +52,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// A `Number` pairs a term with a tag, normally its `Kind`. This extra tag marks the current term
-/// of a server that is up or may recover. Such pairs guide the renaming, but are not renamed.
+/// A tag for a `Number`, used in place of a `Kind`. It marks the current term of a server that is
+/// up or may recover. Numbers with this tag are inputs to the renaming, but are not renamed.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.
@@ -154,7 +154,7 @@ impl Terms {
         }
     }
 
-    /// The canonical renaming of these terms, with gaps capped at `gap_max`.
+    /// The canonical renaming. It leaves at most `gap_max` unused numbers between successive terms.
     pub fn names(self, gap_max: Term) -> Names {
         // If every server is permanently down, there is no current term. Only the relative values
         // of the terms matter then, so start from the lowest one.
@@ -185,9 +185,9 @@ fn listed<T>(visit: impl FnOnce(Rename<'_>) -> T) -> BTreeSet<Number> {
 /// A mapping from terms to canonical terms.
 #[derive(Debug, Hash)]
 pub(super) struct Names {
-    /// The terms of log entries older than every server's current term, in ascending order.
+    /// The log entries' terms that are below the lowest current term, in ascending order.
     past: Vec<Term>,
-    /// The canonical value of each term from the lowest current term upwards.
+    /// The canonical values of the lowest current term and all higher terms.
     names: BTreeMap<Term, Term>,
 }
 

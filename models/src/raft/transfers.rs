@@ -22,15 +22,15 @@ properties! {
         title "The target of a leadership transfer starts an election";
 }
 
-/// The step properties, if transfers are enabled.
+/// Returns `HAPPENS`, plus `SUCCEEDS` if success is guaranteed. Empty if transfers are disabled.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     if parameters.transfers == 0 {
         return Vec::new();
     }
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
-    // A transfer must succeed if the leader's timeout (`check_quorum` heartbeats) outlasts all
-    // drops. With accurate timers, a heartbeat fires on an empty network and resends lost messages.
+    // The leader abandons a transfer after `check_quorum` heartbeats. With accurate timers, each
+    // heartbeat resends lost messages, so the transfer succeeds if heartbeats outnumber drops.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;
@@ -39,7 +39,7 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     [happens].into_iter().chain(succeeds).collect()
 }
 
-/// The liveness property, if there are transfers and timers are eventually accurate.
+/// Returns `ENDS` if transfers are enabled and the timers eventually become accurate.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate;

@@ -16,8 +16,8 @@ pub(crate) mod settles;
 pub(crate) use restarts::Restarts;
 pub(crate) use settles::Settles;
 
-/// The maximum number of voters with `--refinement`. It is low because the evaluator enumerates all
-/// quorums, and all pairs of quorums when it checks the axioms.
+/// The maximum number of voters that `--refinement` supports. It is low because the evaluator
+/// enumerates all quorums. To check the axioms, it even enumerates all pairs of quorums.
 const VOTERS_MAX: u16 = 11;
 
 /// The parameters of the refinement check.

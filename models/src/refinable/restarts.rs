@@ -1,5 +1,5 @@
-//! Defines the flag `--any-restarts`, which removes the bound on restarts. It suits only protocols
-//! that increment no counter on recovery, because such a counter would grow without bound.
+//! Defines the flag `--any-restarts`, which removes the bound on restarts. Do not use it if the
+//! protocol increments a counter on recovery, because that counter would grow without bound.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;

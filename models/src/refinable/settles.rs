@@ -1,5 +1,5 @@
-//! Defines `--settles`, which checks liveness once the network becomes synchronous. The check
-//! starts from every reachable state, and groups states that differ only in their messages.
+//! Defines `--settles`, which checks liveness under partial synchrony. The network may stabilise in
+//! any reachable state. The search groups states that differ only in their messages.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -10,7 +10,7 @@ use super::Refinement;
 use crate::framework::Framework;
 use crate::system::{Application, Environment, Settling, System, settle};
 
-/// The flag that `--liveness` tries first.
+/// `--liveness` tries several sets of flags in order, and prefers this flag.
 pub(crate) const SETTLES: &str = "--settles true";
 
 /// The choice of partial synchrony on an unreliable network.
@@ -62,7 +62,7 @@ impl Settles {
     }
 }
 
-/// The flags that `--liveness` tries first if the model has `--symmetry`.
+/// The preferred sets of flags for `--liveness`, in a model that supports `--symmetry`.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

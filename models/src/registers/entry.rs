@@ -14,7 +14,7 @@ use crate::instances::{Instances, NothingAdded};
 use crate::mutant::Mutated;
 use crate::presentation::{self, Bounds, Group, Play, Sizes, TERMS, Titles};
 
-/// The models of registers.
+/// Declares the model of write-once registers.
 #[derive(Clone, Copy, Debug)]
 pub struct RegistersEntry;
 

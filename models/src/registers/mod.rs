@@ -42,13 +42,13 @@ impl<P: Like<Registers<Key, Value>> + Sync + 'static> AnyRegisters for P {}
 /// The clients. Client `i` performs only operation `i`.
 #[derive(Clone, Debug)]
 pub struct Clients {
-    /// The operation of each client, and the node that it asks.
+    /// For each client, the node that it contacts and the operation that it requests.
     pub operations: Vec<(ProcessId, Operation)>,
     /// A second node at which a writer retries while it has no response.
     pub asked_again: Option<ProcessId>,
     /// The highest round that a proposer may begin.
     pub rounds: u64,
-    /// Whether nodes announce and request decisions. Otherwise they learn only from votes.
+    /// Whether nodes exchange `Decision` messages. Otherwise they learn only from `Accepted`.
     pub decisions: bool,
     /// Whether a read that times out proposes the value that it has found.
     pub reads_again: bool,
@@ -63,7 +63,7 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether `node` would ignore a `Decision`. Until then its old requests are not obsolete,
+    /// Whether `node` would ignore a `Decision`. If it would not, its old requests still matter,
     /// because a peer that knows the chosen value answers them with a `Decision`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)

@@ -1,4 +1,4 @@
-//! Register mutants, each with the property that it violates and the instance that shows it.
+//! Register mutants. Each names the property that it violates and an instance that detects it.
 //! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos;
@@ -11,7 +11,7 @@ use crate::mutant::{self, Bug, Mutated};
 use crate::register::Value;
 use crate::replication::Key;
 
-/// A mutant of the registers. `()` means that they have no `Rules` of their own to override.
+/// A mutant of the register protocol. The protocol has no `Rules` trait to override, hence `()`.
 pub type Mutant = mutant::Mutant<(), Registers<Key, Value>>;
 
 impl Mutant {
@@ -24,7 +24,7 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// Lets a message that matches `sends` leave before the writes of the same step are durable.
+/// If a message matches `sends`, the step sends it without waiting for its writes to be durable.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {

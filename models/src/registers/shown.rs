@@ -9,7 +9,7 @@ use crate::paxos::shown;
 use crate::register::Value;
 use crate::replication::Key;
 
-/// The facts that the Explorer shows for a running node.
+/// The labelled values that the Explorer shows for a running node.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     // Paxos gives each role of a node its own process id. Map these ids back to the nodes.
     let nodes = protocol.processes() as u16;

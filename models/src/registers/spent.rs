@@ -91,8 +91,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// True if `node` has stored the chosen value, or if its proposer has permanently left the phase of
-/// `ballot` that `progress` matches (see [`has_passed`]).
+/// True if `node` has stored the chosen value, or if its proposer has permanently left a given
+/// phase of `ballot`. The predicate `progress` selects the phase (see [`has_passed`]).
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

@@ -30,7 +30,7 @@ use super::state_based::entry::StateBased;
 use super::t_connected::entry::TConnected;
 use super::write_once::entry::WriteOnce;
 
-/// A row of the atlas, which describes one replicated object.
+/// One replicated object in the atlas, which is the table of consistency guarantees.
 pub struct Row {
     /// The object's name in JSON.
     pub name: &'static str,
@@ -46,7 +46,7 @@ impl Debug for Row {
     }
 }
 
-/// One model per replication technique. A static keeps dependent crates from recompiling them.
+/// One model per replication technique. As a `const`, it would be recompiled by dependent crates.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,
@@ -222,7 +222,7 @@ fn check_all(environment: &Surroundings) -> Result<Vec<CheckReport>, UsageError>
 }
 
 impl Row {
-    /// The message delays of the object's operations.
+    /// The latency of the object's operations, in message delays.
     pub fn delays(&self) -> Delays {
         let delays = self.model.delays(self.instance);
         delays.expect("each row has an instance")

@@ -171,7 +171,7 @@ pub fn title(name: &str) -> &str {
 
 /// The network and timing assumptions under which the objects of one table are checked.
 pub struct Surroundings {
-    /// The value of `environment` in JSON.
+    /// The environment's name in the JSON output.
     pub name: &'static str,
     /// The heading of this environment's table.
     pub heading: &'static str,
@@ -316,8 +316,8 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
     properties.find(|property| property.name == promise.name())
 }
 
-/// Whether the search has shown that `promise` holds. A consistency model is never inferred from a
-/// stronger one, because the weaker model may be undefined for this type of object.
+/// True if the search showed that the guarantee `promise` holds. A consistency model is never
+/// inferred from a stronger one, because the weaker one may be undefined for this type of object.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)
@@ -433,12 +433,12 @@ fn why_not_defined(promise: Promise) -> &'static str {
     }
 }
 
-/// A row of the atlas, for JSON output.
+/// The JSON output for one object in one environment.
 #[derive(Serialize)]
 struct Line<'a> {
     object: &'a str,
     environment: &'a str,
-    /// The message delays of a write, and of a read, when nothing fails.
+    /// The latency of a fault-free write, in message delays.
     write_delays: usize,
     read_delays: usize,
     exhausted: bool,

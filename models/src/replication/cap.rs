@@ -109,8 +109,8 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// Whether some attack found no violation. Either it was inconclusive, or the object stayed
-    /// both available and linearizable, contrary to the CAP theorem.
+    /// True if some partition scenario found no violation. Either its search was inconclusive, or
+    /// the object stayed both available and linearizable, contrary to the CAP theorem.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.given_up.is_none())
@@ -122,14 +122,14 @@ impl Attacks {
 struct AttacksLine<'a> {
     object: &'static str,
     attacks: usize,
-    /// The number of attacks in which a client waited forever.
+    /// The number of partition scenarios (`attacks`) in which a client waited forever.
     availability: usize,
-    /// The number of attacks in which a read missed the write.
+    /// The number of partition scenarios in which a read was stale.
     linearizability: usize,
     /// A shortest run in which a client waits forever.
     #[serde(skip_serializing_if = "Option::is_none")]
     waits: Option<&'a RunReport>,
-    /// A shortest run in which a read misses the write.
+    /// A shortest run with a stale read.
     #[serde(skip_serializing_if = "Option::is_none")]
     misses: Option<&'a RunReport>,
 }
@@ -138,8 +138,8 @@ struct AttacksLine<'a> {
 /// as a client waits.
 const ENDLESS: [&str; 2] = ["repeated-write-applied", "repeated-write-proposed"];
 
-/// Runs every partition scenario (attack). Returns the results for the correct objects, then those
-/// for the mutants. The latter include Raft's mutants and write-once registers on a mutated Paxos.
+/// Runs every partition scenario. Returns the results for (correct objects, mutants). The mutants
+/// include those of Raft and Paxos. The Paxos mutants run inside write-once registers.
 ///
 /// # Errors
 ///
@@ -186,7 +186,7 @@ pub fn attack_all() -> Result<(Vec<Attacks>, Vec<Attacks>), UsageError> {
     ))
 }
 
-/// Tabulates the results of the attacks.
+/// Tabulates the guarantees that each object loses in a partition.
 pub fn cap(objects: &[Attacks]) -> AddedTable {
     let row = |attacks: &Attacks| {
         let given_up = |what| match attacks.given_up(what) {

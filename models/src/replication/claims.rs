@@ -1,4 +1,4 @@
-//! The properties of replicated objects: one per guarantee, whether or not it is expected to hold.
+//! Builds a property for each guarantee of replicated objects, even those expected to be violated.
 
 use itertools::Itertools;
 use quorate::protocol::Release;
@@ -40,7 +40,7 @@ pub fn model<O: Object, P: Replicated<O>>(
         terms_left: scenario.terms_left,
     };
     let promises = Promise::all().filter(|promise| {
-        // Skip availability if immediate responses are expected, because they imply it.
+        // `AtOnce` implies `Available`, so there is no need to check both.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
         // Consensus protocols (`terms > 0`) need accurate timers for a liveness check. Otherwise
         // votes could split forever (`raft split-votes`), and the term bound would hide such runs.

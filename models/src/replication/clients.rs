@@ -36,7 +36,7 @@ pub struct Clients<O = Registers> {
     pub terms_left: u64,
 }
 
-/// The observations of the clients of a run.
+/// The clients' requests and responses so far in a run.
 #[derive_where(Clone, Eq, Hash, PartialEq)]
 pub struct View<O: Object = Registers> {
     /// The index of this run's workload in `Clients::workloads`.
@@ -90,7 +90,7 @@ impl<O: Object> View<O> {
         }
     }
 
-    /// Whether the history satisfies a consistency model, which must apply to these objects.
+    /// Whether the history satisfies `model`. That consistency model must support the data type.
     pub fn satisfies(&self, model: Consistency) -> bool {
         let satisfied = self.satisfied.0.get_or_init(|| {
             let object = O::specification();
@@ -182,7 +182,6 @@ impl<O: Object> Clients<O> {
     }
 }
 
-/// The client that `ticket` belongs to. A process's tickets go round-robin to its `clients`.
 fn owner(clients: &[Session], ticket: Ticket) -> Session {
     clients[(ticket - 1) as usize % clients.len()]
 }
@@ -318,8 +317,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
     }
 
-    /// Blocks a timer that would start an election above [`Clients::terms`] while a partition
-    /// exists or can still form. Otherwise a minority could use up the terms of later elections.
+    /// Blocks elections for terms above [`Clients::terms`] while a partition exists or can still
+    /// form. Otherwise a minority could reach the term limit and leave no term for later elections.
     fn withholds(
         &self,
         environment: &Environment,

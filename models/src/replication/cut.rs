@@ -1,4 +1,4 @@
-//! Runs replicated objects against the [adversary](crate::adversary) of the CAP theorem.
+//! Checks replicated objects under the partitions of the CAP [adversary](crate::adversary).
 
 use quorate::protocol::ProcessId;
 use quorate::replication::{Operation, Output, Request, Response};
@@ -10,7 +10,7 @@ use super::{Key, Replicated};
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{System, SystemState};
 
-/// A visitor that runs the adversary's attacks on a protocol.
+/// A visitor that checks a protocol with a partition between a writer and a reader.
 #[derive(Clone, Copy, Debug)]
 pub struct ToAttack;
 

@@ -46,8 +46,8 @@ impl Visitor for ToCheck {
 
 /// A type-erased `ReplicationEntry`.
 pub trait AnyReplication: Entry {
-    /// Looks for a loss of availability or linearizability with each writer, reader and network
-    /// partition. Tests the protocol of `instance`, or its `mutant` if one is given.
+    /// Tries each combination of writer, reader and network partition, looking for a loss of
+    /// availability or linearizability. Tests the protocol of `instance`, or `mutant` if given.
     ///
     /// # Errors
     ///

@@ -1,4 +1,4 @@
-//! The traits through which generic code reaches a replication protocol and its parameters.
+//! The traits that each replication protocol and its parameters implement.
 
 use clap::Args;
 use quorate_checker::entry::{MutantSummary, UsageError};
@@ -46,7 +46,7 @@ pub trait Replication: Copy + Sync + 'static {
     /// See [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
     const COMBINATIONS: &'static str = "";
 
-    /// Whether processes campaign, in which case the model bounds their terms.
+    /// True if the protocol holds elections. The model then bounds the number of terms.
     const CAMPAIGNS: bool = false;
 
     /// The contents of the model's `instances.txt`, which

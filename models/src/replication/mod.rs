@@ -46,8 +46,8 @@ pub type Value = u8;
 
 /// The index of the rule that discards a message once its client request has finished.
 pub const BY_REQUEST: usize = 0;
-/// The index of the rule that discards a message once its information about replicas is already
-/// known. Only models without crashes use the rule, because a crash can erase that knowledge.
+/// The index of the rule that discards a message once it carries no news about any replica's data.
+/// Only models without crashes use this rule, because a crash can make the message useful again.
 pub const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
@@ -71,7 +71,7 @@ pub trait Replicated<O: Object>:
     /// Whether a running process has received this request and has not yet responded.
     fn is_pending(state: &Self::State, ticket: Ticket) -> bool;
 
-    /// The process and ticket of the client request that a message belongs to, if any.
+    /// The client request that a message belongs to, if any, as a process and a request id.
     fn request_of(envelope: &Envelope<Self::Message>) -> Option<(ProcessId, Ticket)>;
 
     /// Whether the sender's state allows the message to be discarded as obsolete. `rule` is

@@ -15,7 +15,7 @@ use super::workload::Action;
 use super::{Key, Value};
 use crate::register;
 
-/// A kind of object.
+/// A replicated data type, such as a register, a counter or a set.
 pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
     /// The argument of a write operation.
     type Write: Data + Send + Sync;
@@ -43,7 +43,7 @@ pub trait Object: Clone + Copy + Debug + Eq + Hash + Send + Sync + 'static {
         its.next().expect("objects that can be changed")
     }
 
-    /// The operation for an action, or `None` if these objects do not support the action.
+    /// Converts a workload's action to an operation, or to `None` if this data type lacks it.
     fn operation(action: Action) -> Option<Operation<Self::Write>>;
 
     /// Converts an operation to its form in a history.

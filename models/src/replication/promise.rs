@@ -15,7 +15,7 @@ use crate::presentation::Title;
 pub enum Promise {
     /// Every client history satisfies this consistency model.
     Consistency(Consistency),
-    /// Each request at a process that stays up eventually gets a response.
+    /// If a process stays up, it eventually responds to each request.
     Available,
     /// Each request is answered in the step that receives it, without contacting another process.
     AtOnce,

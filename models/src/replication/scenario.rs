@@ -67,8 +67,8 @@ pub struct Scenario {
 }
 
 impl Default for Scenario {
-    /// The default workloads distinguish the consistency models. They run on an asynchronous
-    /// network without crashes.
+    /// Uses an asynchronous network without crashes, and workloads that tell the consistency models
+    /// apart.
     fn default() -> Self {
         Self {
             clients: workloads(&WORKLOADS),

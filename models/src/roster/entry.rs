@@ -19,7 +19,7 @@ use crate::presentation::{self, Bounds, Group, Sizes, Titles, count};
 
 static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
-/// The models of a cluster whose operators change its members.
+/// The models of membership changes that operators request on a running cluster.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterEntry;
 

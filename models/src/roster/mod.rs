@@ -1,8 +1,8 @@
 //! Models operators who change a Raft cluster's membership through [`quorate::roster`].
 //!
-//! Each node runs the [`Peering`](quorate::roster::Peering), the
-//! [`Coordinator`](quorate::roster::Coordinator) and the Raft server of a real node, with all
-//! extensions. Messages need a connection, which depends on the nodes' addresses and stored state.
+//! Like a real node, each modelled node runs [`Peering`](quorate::roster::Peering), a
+//! [`Coordinator`](quorate::roster::Coordinator) and Raft with all extensions. Only connected nodes
+//! can exchange messages. Their addresses and stored state determine whether they can connect.
 //!
 //! The model makes three assumptions that [`membership`](crate::membership) does not. First, disk
 //! writes are atomic. Second, nodes connect as soon as they can. Third, timers are accurate: they

@@ -74,7 +74,7 @@ impl Rules for KeepsOldConnections {
         made.peer_address == now.peer_address
     }
 
-    /// The leader must not wait for its new address to be confirmed, or this bug stays hidden.
+    /// Disabled, because waiting to confirm an address change would mask this mutant's bug.
     fn confirms_move(&self) -> bool {
         false
     }
@@ -87,7 +87,7 @@ impl Rules for CountsOutbound {
         has_outbound
     }
 
-    /// The leader must not wait for its new address to be confirmed, or this bug stays hidden.
+    /// Disabled, because waiting to confirm an address change would mask this mutant's bug.
     fn confirms_move(&self) -> bool {
         false
     }

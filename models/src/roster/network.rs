@@ -52,7 +52,7 @@ impl Cluster {
         Some(result)
     }
 
-    /// The members that a node counts as up.
+    /// The members that `node` believes to be up, based on its open connections.
     pub(super) fn up(&self, world: &World, node: ProcessId, process: &Process) -> ProcessSet {
         let connections = || world.connections.iter();
         let outbound = connections().filter(|((from, _), _)| *from == node);
@@ -62,7 +62,7 @@ impl Cluster {
         process.peering.up(&self.rules, outbound, inbound)
     }
 
-    /// Moves listeners, and closes and makes connections, until nothing changes.
+    /// Updates the nodes' listening addresses and connections until nothing changes.
     pub(super) fn reconnect(&self, world: &mut World) {
         loop {
             let hosts = world.hosts;
@@ -84,8 +84,7 @@ impl Cluster {
         connections.retain(|(from, to), connection| {
             let keeps = |node: ProcessId, route: &Route| {
                 world.process(node).is_some_and(|Process { peering, .. }| {
-                    // Keep a connection with a removed node open until its last messages are
-                    // delivered.
+                    // If the peer was removed, close the connection only once it has drained.
                     let is_over = connection.messages.is_empty();
                     peering.keeps(&self.rules, route)
                         && !(is_over && peering.roster().is_removed(route.peer))
@@ -96,8 +95,8 @@ impl Cluster {
         world.connections = connections;
     }
 
-    /// Makes `node` act on its own roster. If its address has changed, it listens on the new
-    /// address when possible. If it was removed, it stops once its messages are delivered.
+    /// Applies `node`'s own membership list. A node with a new address listens there as soon as it
+    /// can. A removed node stops once its outgoing messages are delivered.
     fn follow_roster(&self, world: &mut World, node: ProcessId) -> Option<()> {
         let roster = world.process(node)?.peering.roster();
         if roster.is_removed(node) {

@@ -11,24 +11,24 @@ use super::machine::{Machine, Server};
 /// The sender of a request to change the membership.
 #[derive(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub(super) enum Caller {
-    /// The operator who makes the `--before` changes while the initial state is built.
+    /// The operator who sets up the initial state, by making the membership changes in `--before`.
     Preparation,
     /// The operator with this number.
     Operator(usize),
-    /// A new node that requests to join with its disk id.
+    /// A new node that asks to join. Its request includes the id of its disk.
     Joiner(ProcessId),
 }
 
-/// The state of the machine that hosts one node id.
+/// The status of the host on which one node runs.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "hosts are interned")]
 pub(super) enum Host {
-    /// The node has no store yet.
+    /// The node has no persistent state yet.
     Empty,
     Stopped(Store),
     Running(Process),
-    /// The node never runs again. It was removed, was refused by the cluster, or stopped itself
-    /// because a peer has recorded a different disk id for it.
+    /// The node never runs again. The cluster has removed or rejected it, or the node has stopped
+    /// itself because its disk id differs from the one that a peer has recorded.
     Retired,
 }
 

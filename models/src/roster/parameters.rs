@@ -1,4 +1,4 @@
-//! The parameters of the model, and the parser for the membership changes that they list.
+//! The model's parameters, and a parser for lists of membership changes.
 
 use std::net::SocketAddr;
 
@@ -141,7 +141,7 @@ fn id(text: &str) -> Result<ProcessId, String> {
     id.ok_or_else(|| format!("{text:?} is not a node: use an id from 0 to {}", IDS - 1))
 }
 
-/// Parses a membership change. `number` gives any new node address a unique port.
+/// Parses a membership change. If it needs a new address, `number` makes the port unique.
 fn change(text: &str, number: u16) -> Result<Change, String> {
     let (rest, place) = match text.rsplit_once(':') {
         Some((rest, "new")) => (rest, Some(Place::New.address(number))),

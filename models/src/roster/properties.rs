@@ -1,4 +1,4 @@
-//! The safety and liveness properties of the model, and the fairness that liveness assumes.
+//! The roster model's safety properties, liveness properties and fairness assumptions.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Chunk, Entry, Log, Membership, Published, Purpose, Rules, Snapshot, Stage};
@@ -134,8 +134,8 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
-    // Keep the nodes that are ahead of the committed roster. Count unapplied updates towards a
-    // node's version, because a restarted node has not applied its log yet.
+    // Keep the nodes whose roster is newer than the committed one. Updates that are only in the log
+    // count too, because a restarted node has not applied its log yet.
     let current = current.filter(move |raft| {
         let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
         let entries = entries.flat_map(|(.., entries)| entries);

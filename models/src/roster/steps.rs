@@ -1,4 +1,4 @@
-//! The steps of nodes, operators, the client and the faults.
+//! The model's transitions: faults, and the steps of nodes, operators and the client.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,14 +14,14 @@ use super::node::{Caller, Host, Process, Store, propose};
 use super::parameters::Place;
 use super::world::{Client, Cluster, Faults, World, ids, intern};
 
-/// The step limit for `prepare`, because nodes that cannot reach each other never become idle.
+/// The step limit for `prepare`. Nodes that cannot reach each other would otherwise run forever.
 const PREPARATION_MAX: usize = 1 << 12;
 
 impl Model for Cluster {
     type State = World;
     type Action = Action;
 
-    /// Elects node 0, has it acknowledge a write, and makes the changes in `--before`.
+    /// Elects node 0, completes one write, and applies the membership changes listed in `--before`.
     fn init_states(&self) -> Vec<World> {
         let mut world = World {
             hosts: [intern(&self.hosts, Host::Empty); _],
@@ -128,9 +128,9 @@ impl Cluster {
         }
     }
 
-    /// True if `node` has lost its disk and restarts without asking the leader to admit it. This
-    /// needs `--forced`, or that the node was the only initial member. With several initial
-    /// members, the node fails the start-up handshake with the others and never runs.
+    /// True if `node` has lost its disk and restarts without asking the leader to admit it. A node
+    /// does so under `--forced`, or if it was the only initial member. If there were other initial
+    /// members, an unforced node fails its start-up handshake with them and never runs.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -143,7 +143,7 @@ impl Cluster {
         }
     }
 
-    /// Whether the heartbeats of some leader reach a node.
+    /// Whether `node` can receive some leader's heartbeats.
     fn is_led(&self, world: &World, node: ProcessId) -> bool {
         let term = world.process(node).map_or(0, |process| process.raft.term);
         world.processes().any(|(leader, it)| {
@@ -343,8 +343,8 @@ impl Cluster {
 
     /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
-        // Repeat until no node changes. If Raft refuses a coordinator's proposal, nothing changes,
-        // and the coordinator tries again after the next step.
+        // Repeat until no node changes. If Raft refuses a membership update, nothing changes, and
+        // the update is proposed again after the next step.
         loop {
             self.note_roster(world);
             self.reconnect(world);

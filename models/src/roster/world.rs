@@ -26,7 +26,7 @@ pub(super) fn intern<T: Eq + Hash>(interner: &Interner<T, ()>, value: T) -> Inte
     interner.intern(value, |_| ())
 }
 
-/// A cluster with its operators, one client and its faults.
+/// The model of a cluster, including operators, faults and one client.
 pub(super) struct Cluster {
     pub(super) parameters: Parameters,
     pub(super) scenario: Scenario,
@@ -45,7 +45,7 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The latest committed roster, but with the new addresses from a pending `relocation`.
+    /// The last committed roster. If a `relocation` is pending, its addresses are already applied.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.

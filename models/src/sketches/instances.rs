@@ -1,4 +1,4 @@
-//! Named instances of the sketches. Each names the properties that its sketch violates.
+//! Named instances of the sketches (textbook protocols), each with the properties it violates.
 
 use quorate_checker::instances::Instance;
 

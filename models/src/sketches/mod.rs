@@ -48,7 +48,7 @@ pub trait Sketch: Sized {
     /// The process's display name.
     fn name(&self, process: ProcessId) -> String;
 
-    /// A process's initial state. `start` is the number of times that it has started (0 if never).
+    /// A process's initial state. `start` counts the process's boots, and is 0 before the first.
     fn initial(&self, me: ProcessId, start: u8) -> Self::State;
 
     /// Handles a message.
@@ -92,7 +92,7 @@ pub struct Volatile<S>(pub S);
 /// The state of a process that is up.
 #[derive(Clone, Eq, Hash, PartialEq)]
 pub struct Up<T> {
-    /// How often the process has started.
+    /// The number of times that the process has booted.
     pub starts: u8,
     /// The state that the sketch defines.
     pub knows: T,
@@ -107,7 +107,7 @@ impl<T: Debug> Debug for Up<T> {
 /// Identifies a call among all calls of its process. The response echoes this id.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct CallId {
-    /// How many times the caller had started when it made the call, counted from 1.
+    /// The caller's boot count at the time of the call, starting at 1.
     pub start: u8,
     /// The call's sequence number. It begins again at 1 whenever the caller restarts.
     pub number: u8,
@@ -117,7 +117,7 @@ pub struct CallId {
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Started;
 
-/// How often a process has started.
+/// The number of times that a process has booted.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Starts(pub u8);
 

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::system::{Environment, PROCESSES_MAX};
 
-/// Two interpretations of the sketch's participants.
+/// Two ways to read the participants in the textbook's pseudocode for two-phase commit.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Participants {
@@ -26,8 +26,8 @@ pub enum Peers {
     All,
 }
 
-/// The sketch's acceptor compares each incoming ballot with one stored number. These are the two
-/// interpretations of that number.
+/// In the textbook's pseudocode, an acceptor compares each incoming ballot with one stored number.
+/// These are the two interpretations of that number.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compares {
@@ -38,7 +38,7 @@ pub enum Compares {
     Promised,
 }
 
-/// A sketch, with the chosen interpretation of its ambiguous text.
+/// A protocol from the textbook, with the chosen interpretation of its ambiguous pseudocode.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Which {

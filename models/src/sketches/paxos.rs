@@ -404,8 +404,8 @@ pub fn model(parameters: &Parameters, compares: Compares) -> Claimed<Model> {
         ),
     ];
     let environment = &parameters.environment;
-    // These properties read the message history from the network. Only a set network without losses
-    // keeps every message that was ever sent.
+    // These properties need every message that was ever sent. The network keeps them all only under
+    // `NetworkKind::Set` without drops.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(

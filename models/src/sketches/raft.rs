@@ -45,7 +45,7 @@ pub type Term = u8;
 /// A log entry. Only the properties read its term; the sketch does not.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Entry {
-    /// The term of the leader that has appended it.
+    /// The term in which a leader appended the entry.
     pub term: Term,
     /// The command.
     pub command: u8,
@@ -113,7 +113,7 @@ pub enum Message {
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Election;
 
-/// A client's command. Only a leader without a call in progress accepts it.
+/// A client's command. A node accepts it only if the node is a leader and has no RPC pending.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, Deserialize)]
 pub struct Propose(pub u8);
 
@@ -427,8 +427,8 @@ fn one_leader_a_term(_: &Model, state: &ModelState) -> bool {
     state.view.leaders.iter().map(|(term, _)| term).all_unique()
 }
 
-/// False if the message acknowledges a vote or a log. Raft must persist both before it responds,
-/// but the sketch persists nothing.
+/// False if the message grants a vote or acknowledges an append. Raft must write to disk before
+/// sending such a response, but the sketch persists nothing.
 fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process<Nodes>) -> bool {
     !matches!(
         envelope.message,
@@ -436,8 +436,7 @@ fn answers_nothing(envelope: &Envelope<Message>, _: &Process<Nodes>, _: &Process
     )
 }
 
-/// Whether the step keeps or raises the node's term. A crash erases the term, so a crashed node
-/// counts as having term 0.
+/// True if the node's term does not decrease. A crash erases the term, which then counts as 0.
 fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     let term = |process: &Process<Nodes>| process.state().map_or(0, |up| up.knows.term);
     term(before) <= term(now)

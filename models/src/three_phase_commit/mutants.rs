@@ -1,4 +1,4 @@
-//! Three-phase commit mutants, each with its violated property and an instance that shows it.
+//! Three-phase commit mutants. Each names a violated property and an instance that exposes the bug.
 
 use quorate::protocol::Effect;
 use quorate::three_phase_commit::{

@@ -47,7 +47,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 2 participants, one transaction without application aborts, and a synchronous network.
+    /// 2 participants, one transaction and a synchronous network. The application never aborts.
     /// Timers are accurate, and each message is delivered once unless its sender crashes.
     fn default() -> Self {
         Self {

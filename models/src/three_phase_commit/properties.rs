@@ -99,7 +99,7 @@ pub fn properties<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Proper
             Condition::always(none_uncertain),
         ));
     }
-    // Skip `STABILITY` (decisions are final) if agreement may fail and a crash can lose unforced
+    // Skip `STABILITY` (decisions are final) if agreement may fail and a crash can lose unflushed
     // records. A process could then abort, lose its abort record, and commit after recovery.
     if is_atomic == Some(true) || !crashes || environment.disk == Disk::Atomic {
         properties.push(Property::holds(
@@ -251,7 +251,7 @@ fn agreement_name(parameters: &Parameters, holds: bool) -> &'static str {
     } else if parameters.environment.timers == Timers::Accurate {
         AGREEMENT_PARTED
     } else if parameters.framework == Framework::ActorModel {
-        // The instance `actor-model` keeps the plain property name for backward compatibility.
+        // The instance `actor-model` keeps the name `AGREEMENT` for backward compatibility.
         AGREEMENT
     } else {
         AGREEMENT_ERRING

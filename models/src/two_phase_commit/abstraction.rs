@@ -36,7 +36,7 @@ pub(crate) enum Meaning {
 }
 
 impl Meaning {
-    /// The meaning of a record that has become durable.
+    /// The abstract event that occurs when `record` becomes durable.
     pub fn of_record(process: ProcessId, record: &Record) -> Option<Self> {
         Some(match *record {
             Record::Started { epoch } => Self::Starts(epoch),
@@ -49,7 +49,7 @@ impl Meaning {
         })
     }
 
-    /// The meaning of a message that was sent.
+    /// The abstract event that occurs when `message` is sent.
     pub fn of_message(from: ProcessId, to: ProcessId, message: &Message) -> Option<Self> {
         let transaction = message.transaction();
         Some(match message {

@@ -193,8 +193,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// The liveness goal on an unreliable network, once faults end. The coordinator must recover, but
-/// half of the participants may stay down.
+/// The property that eventually no running participant is in doubt, and its assumptions. Faults
+/// must end and the coordinator must recover, but half of the participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -216,9 +216,9 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     if environment.timers != Timers::Never && is_lossy(parameters) {
-        // Accurate timers need strong fairness. They fire only when the system is idle, so one
-        // timer can starve the others. For example, repeated inquiries on a bag network could
-        // postpone the coordinator's deadline forever.
+        // Timers need strong fairness if they fire only when the system is idle, because one timer
+        // can then starve the others. For example, on a `Bag` network, a participant's repeated
+        // inquiries could postpone the coordinator's timeout forever.
         let only_at_rest = environment.timers == Timers::Accurate || environment.stabilises;
         fairness.push(Fairness {
             strength: match only_at_rest {
@@ -246,8 +246,8 @@ fn is_lossy(parameters: &Parameters) -> bool {
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// Decodes the index `case` into a transaction and two participants, for `ONE_KNOWS_ALL_LEARN`. The
-/// two participants may be the same, and the property then holds trivially.
+/// `ONE_KNOWS_ALL_LEARN` is checked once per transaction and pair of participants. This returns
+/// combination number `case`. If both participants are the same, the property holds trivially.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,

@@ -39,7 +39,7 @@ pub fn protocol<R: Rules>(parameters: &Parameters, rules: R) -> TwoPhaseCommit<R
         .cooperative(parameters.cooperative)
 }
 
-/// Builds the model of a protocol and its properties.
+/// Builds the model of `protocol`, together with the properties to check.
 pub fn model<P: AnyTwoPhaseCommit>(parameters: &Parameters, protocol: P) -> Claimed<Model<P>> {
     let mut properties = properties::properties(parameters);
     properties.extend(liveness::properties(parameters));

@@ -1,4 +1,4 @@
-//! Two-phase commit mutants, each with its violated property and an instance that shows it.
+//! Two-phase commit mutants. Each names a violated property and an instance that exposes its bug.
 
 use quorate::protocol::{Effect, ProcessId};
 use quorate::two_phase_commit::{

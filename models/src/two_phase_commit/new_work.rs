@@ -9,8 +9,8 @@ use crate::system::{NewWork, Process};
 
 type Requests = Vec<(ProcessId, Request)>;
 
-/// The new transaction runs only in instances with at most this many participants. In larger
-/// instances, its interleavings would dominate the search.
+/// The model adds a post-stabilisation transaction only if there are at most this many
+/// participants. With more, that transaction's interleavings would dominate the search.
 pub(super) const PARTICIPANTS_MAX: u16 = 4;
 
 /// A client that runs one transaction, which must commit. The client makes each request before the

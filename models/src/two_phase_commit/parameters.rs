@@ -110,7 +110,7 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances, except those that need a flag outside `Parameters` or a reduced search.
+/// The named instances that use the full search and need only the flags in `Parameters`.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

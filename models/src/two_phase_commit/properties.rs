@@ -89,8 +89,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         ),
         Property::holds(IN_DOUBT, Condition::sometimes(in_doubt)),
     ];
-    // An abort can be caused by a timeout (the application may be slower than any timer), an abort
-    // request, work lost in a crash, or a commit request that precedes the work.
+    // An abort has four possible causes: a timeout (the application may be slower than any timer),
+    // an abort request, a crash that loses work, or a commit request that arrives before the work.
     let cause = environment.timers != Timers::Never
         || parameters.aborts
         || (crashes && environment.recovery)
@@ -108,8 +108,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // Skip `PRESUMES_ABORT` and `LEARNS_FROM_PEER` unless timers are asynchronous. With accurate
-    // timers, reaching them would take more losses, or other kinds of loss.
+    // Require `PRESUMES_ABORT` and `LEARNS_FROM_PEER` only if timers can fire at any time. With
+    // accurate timers, the instance may not lose the messages needed to reach them.
     let timeouts = environment.timers == Timers::Asynchronous;
     // A presumed abort is visible only after a lost message or a recovery. Otherwise the
     // coordinator's answer just repeats a decision that it has already sent.

@@ -1,4 +1,4 @@
-//! Shows each transaction in the Explorer: its phase and votes, or its state at a participant.
+//! Describes the transactions of the coordinator and of each participant for the Explorer.
 
 use quorate::atomic_commit::name;
 use quorate::two_phase_commit::{Coordinator, Participant, Progress, State, Status, TransactionId};

@@ -58,8 +58,8 @@
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
 //! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 
-// The layers, from the bottom up, are `environment`, `ids`, `processes`, `model`, `reductions`,
-// `actors` and `checks`. Each imports only from those below it.
+// The layers, in order, are `environment`, `ids`, `processes`, `model`, `reductions`, `actors` and
+// `checks`. Each imports only from earlier layers.
 mod actors;
 mod checks;
 mod environment;

@@ -690,7 +690,7 @@ fn a_stale_read_is_as_stale_as_the_least_of_a_family_says() {
             "{arguments}: {judged}"
         );
     }
-    // No model allows a read of a value that was never written.
+    // No consistency model allows a read of a value that was never written.
     let unwritten = events.replace("\"value\":1,\"time\":50", "\"value\":3,\"time\":50");
     for family in ["k-atomic", "delta-atomic"] {
         let (exit_code, judged) = judged(&unwritten, &format!("--consistency {family}"));
@@ -773,7 +773,7 @@ fn the_lattice_has_no_arrow_that_a_small_history_refutes() {
         "json",
     ];
     let output = models(&[&["lattice"], &sizes[..]].concat());
-    // Expect exit code 3 (undecided), because such small histories cannot distinguish all models.
+    // Expect exit code 3 (undecided): such small histories cannot separate all consistency models.
     assert_eq!(code(&output), 3, "{output:?}");
     let relations = json_lines(&output);
     assert!(

@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use super::serving::Explorer;
 
-/// The end of a random run.
 struct End {
     halt: Value,
     state: Value,
@@ -64,7 +63,7 @@ fn every_card_opens_free_play_whose_runs_are_safe_with_random_faults() {
         let parameters = explorer.json(&format!("GET /api/parameters?{query}"));
         assert!(parameters["free_play"]["limits"].is_string(), "{query}");
         let end = play(&explorer, &format!("{query}&steps=150&faults=true&seed=1"));
-        // The protocols of the model `sketches` are flawed on purpose.
+        // `sketches` models protocols that are flawed on purpose.
         let is_safe = end.halt.is_null() && end.violated.is_empty();
         assert!(
             is_safe || card["model"] == "sketches",

@@ -1,4 +1,4 @@
-//! Tests the commands `report` and `export`. Separate browser tests open a report's pages.
+//! Tests the commands `report` and `export`. The report's web pages have their own browser tests.
 
 use std::fs;
 use std::path::{Path, PathBuf};

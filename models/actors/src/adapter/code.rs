@@ -5,7 +5,7 @@ use std::fmt::{self, Debug};
 use quorate::protocol::{Input, Protocol};
 use quorate::timing::{Durations, Timeouts};
 
-/// The timers that a step sets (`Some`, with their possible durations) or cancels, in order.
+/// A step's timer changes, in order. `Some(durations)` sets a timer, and `None` cancels it.
 pub type Timers<P> = Vec<(<P as Protocol>::Timer, Option<Durations>)>;
 pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 

@@ -23,7 +23,7 @@ pub struct SlowDisk<P: Protocol> {
     /// `None` before the first step.
     disk: Option<P::Durable>,
     hold_back: HoldBack<P>,
-    /// The number of records in the running sync.
+    /// The number of records that the current disk sync covers.
     syncing: usize,
 }
 

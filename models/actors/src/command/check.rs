@@ -266,7 +266,7 @@ pub fn check(
     settings.options.progress = Some(&progress);
     settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;
-    // By default, check only a mutant's target property, because another might be violated first.
+    // By default, check only the property in `breaks`, because another might be violated first.
     let target = mutant.map(|it| [it.breaks]);
     settings.properties = properties.or(target.as_ref().map(|it| &it[..]));
     if search.search == "full" {
@@ -359,7 +359,7 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // `restrictions` is empty if the search stopped early, so print this assumption separately.
+    // `restrictions` normally mentions the postponed timers, but is empty after an early stop.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
@@ -416,8 +416,8 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // Omit `reason` after an unexpected violation, because the printed final state explains
-            // the violation. A missed deadline still needs its `reason`.
+            // After an unexpected violation, the printed final state makes `reason` redundant. The
+            // exception is a missed deadline (`is_late`).
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

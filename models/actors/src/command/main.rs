@@ -178,7 +178,7 @@ fn unused_flags(command: &str) -> Vec<Arg> {
     unused.cloned().collect()
 }
 
-/// With `--mutant`, makes the flags default to a model size that exposes that mutant's bug.
+/// With `--mutant`, changes the default bounds to ones that expose the mutant's bug.
 fn with_mutant_sizes(mut command: clap::Command, is_sample: bool) -> clap::Command {
     let model = Model::all()
         .into_iter()
@@ -236,8 +236,7 @@ fn note_unused_flags(matches: &ArgMatches) {
     }
 }
 
-/// Keeps the parser from suggesting `--search` for `--stateright`, a flag of
-/// `cargo models explore`.
+/// Replaces clap's misleading tip (`--search`) for `--stateright`, a `cargo models explore` flag.
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
         let tip =

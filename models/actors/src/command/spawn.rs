@@ -125,7 +125,7 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
             ));
         }
     } else {
-        // Bind now, or the client could take a process's port while `cluster.run` rebinds it.
+        // Bind before the thread starts. Later, the client could race `cluster.run` for a port.
         let socket = loopback_socket();
         std::thread::spawn(move || {
             let Err(error) = socket.and_then(|socket| client(&socket, &processes, requests));

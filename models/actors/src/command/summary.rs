@@ -1,4 +1,4 @@
-//! The default command, which checks each model at each of its sizes, and prints one line for each.
+//! The default command. It checks each model with several bounds, and prints one line per check.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     }
     let sizes = |model: &Model| {
         let first = match model {
-            // Check safety only before stabilisation (`early_safety`), which halves the cost for
+            // `early_safety` skips the safety check of stabilised states, which halves the cost for
             // these models. JSON output keeps the complete check for backward compatibility.
             Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
                 model.clone().with_early_safety(true)
@@ -41,7 +41,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     };
     let mut all = models.iter().flat_map(sizes).collect_vec();
     if search.format == Format::Json {
-        // Programs that read the output expect the default sizes first.
+        // Consumers of the JSON expect the checks with default bounds to come first.
         all.sort_by_key(|(_, flags, _)| !flags.is_empty());
     }
     interrupt::listen();
@@ -91,7 +91,7 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     Ok(check::conclude(search, &assumptions, outcome, has_stopped))
 }
 
-/// Simulates random runs of `model`, and prints the starting scenario with the highest median time.
+/// Simulates random runs of `model`, and prints the highest median latency among its scenarios.
 /// JSON output omits this result, because each JSON line must describe a search.
 fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
     let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));

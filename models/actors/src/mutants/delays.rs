@@ -1,4 +1,4 @@
-//! One mutant per model for random simulation, with the property and cluster size that expose it.
+//! Mutants for random simulation, one per model. Each names a cluster size and a violated property.
 
 use quorate::protocol::{Input, Protocol};
 use quorate::replicated_log::Timer;

@@ -1,4 +1,4 @@
-//! Plants bugs that are exposed only by timer durations, deadlines or new requests.
+//! Mutants that only a check with timer durations, deadlines or new client requests can detect.
 
 use std::time::Duration;
 
@@ -16,7 +16,6 @@ use crate::two_phase_commit::TwoPhaseCommit;
 
 const APPLIES: &str = "all running servers apply a new command";
 
-/// Multiplies a timer's duration by `factor` if `is_it(timer, minimum duration)` is true.
 fn stretch<P: Protocol>(
     timers: &mut Timers<P>,
     factor: u32,
@@ -29,8 +28,8 @@ fn stretch<P: Protocol>(
     }
 }
 
-/// Multiplies a leader's heartbeat interval by seven, to 350 ms by default. A follower uses the
-/// same timer for its minimum election timeout, which is left unchanged.
+/// Makes a leader's heartbeat interval seven times longer (350 ms with default settings). Followers
+/// reuse `Timer::Heartbeat` for their minimum election timeout, and that duration is unchanged.
 fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     _: &P::State,
     _: &Input<P>,
@@ -54,7 +53,7 @@ fn leak(progress: &mut PerProcess<Progress<Register>>) {
     }
 }
 
-/// Lets an Accept restart a follower's election timer, even if the follower refuses it.
+/// Makes a follower restart its election timer even when it refuses an `Accept` message.
 pub fn any_accept_restarts_election(
     server: &multi_paxos::State<Register>,
     input: &Input<MultiPaxos>,

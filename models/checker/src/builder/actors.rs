@@ -69,9 +69,9 @@ where
         )
     }
 
-    /// Like [`always`](Self::always), for an invariant that has a *scope*: it is made of conditions
-    /// on the history, on single actors and on pairs of actors. The search evaluates each condition
-    /// only once for each distinct argument.
+    /// Like [`always`](Self::always), but built from conditions that each have a *scope*: the
+    /// history, one actor or a pair of actors. The search evaluates each condition only once for
+    /// each distinct argument.
     ///
     /// ```
     /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
@@ -133,7 +133,7 @@ where
         }
     }
 
-    /// Adds a property of an actor's state before and after each step that changes it.
+    /// Adds a step property: `holds(old, new)` must be true whenever an actor's state changes.
     #[track_caller]
     pub fn every_change(
         mut self,
@@ -170,8 +170,8 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Checks liveness only in the runs that *stabilise*. Add all properties apart from
-    /// [`Liveness`] before this call. State and step properties cover the runs up to stabilisation,
+    /// Checks liveness only in the runs that *stabilise*. Every property except a [`Liveness`] must
+    /// be added before this call. State and step properties cover the runs up to stabilisation,
     /// unless you call [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
     ///
     /// | | before stabilisation | after it |
@@ -188,10 +188,10 @@ where
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search.
     /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
-    /// [`interchangeable`](ModelCheck::interchangeable) takes the place of a representative.
+    /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not a representative.
     ///
-    /// For a faster build, begin with [`ModelCheck::new`] instead of [`actors`](crate::actors),
-    /// whose specialised search is not used here.
+    /// To compile faster, begin with [`ModelCheck::new`]. The function [`actors`](crate::actors)
+    /// adds a specialised search that partial synchrony does not use.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -276,16 +276,16 @@ where
         Arc::make_mut(&mut self.check.model)
     }
 
-    /// Before stabilisation, disables each step that would take an actor's state outside this
-    /// bound. If liveness is checked, the bound may disable only timeouts and recoveries. Each call
-    /// adds a bound.
+    /// Bounds each actor's state until stabilisation: a step is disabled if the new state fails
+    /// `is_within`. A liveness check requires that the bound disables only timeouts and recoveries.
+    /// Each call adds a bound.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
         self.model_mut().bounds.push(Arc::new(is_within));
         self
     }
 
-    /// Lets some timers fire only after stabilisation. The safety check then omits these timers.
-    /// Reports call them `name`, such as "heartbeats". Each call adds timers.
+    /// Disables the selected timers until stabilisation, so the safety check omits them. `name`
+    /// describes them in reports, for example "heartbeats". Each call adds timers.
     pub fn postpone(
         mut self,
         name: &'static str,
@@ -319,9 +319,9 @@ where
     /// Messages take no time, so each exchange of messages ends before the next timeout. That
     /// excludes split votes and slow links, which [`sample`](Self::sample) covers.
     ///
-    /// Liveness is undecided if a timer has no positive least duration, as with `model_timeout()`,
-    /// or a duration that is not a multiple of the [resolution](Self::resolution). The model's own
-    /// `eventually` properties have no worst case, and their search visits every tick.
+    /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
+    /// duration is not a multiple of the [resolution](Self::resolution). The model's own
+    /// `eventually` properties get no worst-case time, and their search visits every clock tick.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -395,13 +395,13 @@ where
         self
     }
 
-    /// Also checks the invariants and [`every_change`](ModelCheck::every_change) properties after
-    /// stabilisation: beyond the bounds, with the postponed timers, and with the clients and the
-    /// crashes of all [`Liveness`] properties. A property that may read the network is skipped,
-    /// with a warning.
+    /// Extends the invariants and [`every_change`](ModelCheck::every_change) properties to the
+    /// phase after stabilisation. In that phase bounds are lifted, postponed timers fire, and each
+    /// [`Liveness`] property adds its clients and crashes. A property that may read the network is
+    /// skipped, with a warning.
     ///
-    /// The search after stabilisation tracks the history and the crashed actors, and explores every
-    /// delivery order, so it can cost several times as much as liveness. Without
+    /// This check tracks the history and the crashed actors, and explores every delivery order. It
+    /// can therefore cost several times as much as the liveness check. Without
     /// [durations](Self::with_durations), it needs the full search.
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
@@ -444,9 +444,9 @@ where
     ///
     /// The search checks that each step and each property is invariant under the permutations. If a
     /// step or a property is not, the report names it, and the search runs again without symmetry.
-    /// A large search with more than six permutations checks the goals and the properties without a
-    /// [scope](ModelCheck::invariant) only on a sample, and says so. At most 720 permutations are
-    /// used.
+    /// If a large search has more than six permutations, liveness goals and
+    /// [unscoped](ModelCheck::invariant) properties are tested for symmetry only on a sample. The
+    /// report then says so. At most 720 permutations are used.
     ///
     /// # Panics
     ///
@@ -509,7 +509,7 @@ where
         self.with_property(property)
     }
 
-    /// Returns a model for Stateright's own checkers. It has the runs before stabilisation, and the
+    /// Returns a model for Stateright's own checkers. The model never stabilises, and has only the
     /// state properties.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
         let model = self.check.narrowed(&self.check.properties, false);

@@ -156,8 +156,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Reports what the user's restrictions on `model` have excluded from the search. Marks a
-    /// property that holds as vacuous if the restrictions have left nothing to check.
+    /// Reports what the user's restrictions on `model` have excluded from the search. If they leave
+    /// nothing to check for a property, its verdict "holds" is marked as vacuous.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -201,7 +201,7 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds to `report` the `facts` from a subsumption search or a search with timer durations.
+    /// Adds `facts` to `report`. They are the extra results of a subsumption or timed search.
     pub(super) fn explain_facts(
         &self,
         report: &mut Report,
@@ -255,8 +255,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property states that subsumption was sound. It holds after `Stop::Decided`,
-        // because every other property has an example or counterexample that was replayed.
+        // The last property states that subsumption was sound. `Stop::Decided` makes it hold,
+        // because a replayed example or counterexample then confirms every other verdict.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

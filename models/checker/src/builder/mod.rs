@@ -37,8 +37,8 @@ mod symmetry;
 use choices::Flags;
 use runner::Check;
 
-/// Prepares the check of an `ActorModel`. It is several times as fast as [`ModelCheck::new`] and
-/// needs less memory, because it knows the model's types. It [stops early](ModelCheck::stop_early).
+/// Prepares the check of an `ActorModel`. The check knows the actor types, so it is several times
+/// as fast as [`ModelCheck::new`] and needs less memory. It [stops early](ModelCheck::stop_early).
 ///
 /// ```no_run
 /// # use quorate_checker::stateright::actor::ActorModel;
@@ -163,8 +163,8 @@ impl<M: Checkable> ModelCheck<M> {
     ///
     /// # Panics
     ///
-    /// If another property has the same name, or after
-    /// [`partial_synchrony`](Self::partial_synchrony).
+    /// If another property has the same name, or if [`partial_synchrony`](Self::partial_synchrony)
+    /// has already been called.
     #[track_caller]
     pub fn property(self, property: Property<M>) -> Self {
         let name = property.name;
@@ -236,14 +236,14 @@ impl<M: Checkable> ModelCheck<M> {
         self
     }
 
-    /// Makes every default assumption strong. An actor that crashes infinitely often then still
-    /// receives its messages and timeouts.
+    /// Uses strong fairness for every default assumption. An actor then receives its messages and
+    /// timeouts even if it crashes infinitely often.
     pub fn with_strong_fairness(mut self) -> Self {
         self.check.default_strength = Some(Strength::Strong);
         self
     }
 
-    /// Removes the default assumptions.
+    /// Removes the default fairness assumptions.
     pub fn without_default_fairness(mut self) -> Self {
         self.check.default_strength = None;
         self
@@ -270,9 +270,9 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Enables symmetry reduction: of all states with the same `representative`, only one is
-    /// visited. The search then uses one thread. `--symmetry false` disables the reduction. So does
-    /// checking a liveness property, because symmetry can hide a cycle.
+    /// Enables symmetry reduction. The search visits one state per `representative`, and uses one
+    /// thread. `--symmetry false` disables the reduction. Checking a liveness property also
+    /// disables it, because symmetry can hide a cycle.
     ///
     /// An additional verdict checks that each state and its representative agree on the state
     /// properties and on the number of actions, and that their successors also agree. This check

@@ -20,7 +20,7 @@ where
     /// or leaves a property undecided, but never causes a wrong verdict.
     ///
     /// * `round` is an actor's term, ballot or view. No step or restart may lower it.
-    /// * `key` is the part of its state that later rounds can observe, such as its log.
+    /// * `key` is the part of an actor's state that later rounds can observe, such as its log.
     pub fn rounds<K: Debug + Hash + PartialEq + Send + Sync + 'static>(
         mut self,
         round: impl Fn(&A::State) -> u64 + Send + Sync + 'static,
@@ -54,9 +54,9 @@ where
         self
     }
 
-    /// Searches one round at a time (`--rounds`), which scales to far more rounds and actors. Only
-    /// safety and reachability before stabilisation are checked. Each property must declare [what
-    /// it reads](ModelCheck::invariant), and the rounds need a [bound](Self::bound).
+    /// Searches one round at a time (`--rounds`), which scales to far more rounds and actors. The
+    /// search checks only safety and reachability, and only before stabilisation. Each property
+    /// must declare [what it reads](ModelCheck::invariant). Rounds need a [bound](Self::bound).
     ///
     /// The history must not depend on the order of events in different rounds. If this or another
     /// precondition fails, the checker says which, and falls back to the subsumption search.
@@ -73,7 +73,7 @@ where
 }
 
 impl<M: Checkable> Check<M> {
-    /// Returns the copy of this check that `--rounds` searches, if that option applies. The copy
+    /// If `--rounds` applies, returns a copy of this check for the round-by-round search. The copy
     /// has no liveness properties, and its model never stabilises.
     pub(super) fn in_rounds(&self) -> Option<Self> {
         let phases = self

@@ -72,8 +72,8 @@ pub struct Phases<M: Model> {
     pub throughout: fn(&M) -> &[&'static str],
     /// The properties that are skipped after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
-    /// Whether the user gave a symmetry representative for the `ActorModel`. That function is
-    /// ignored, because it cannot permute the extra state of partial synchrony, such as clocks.
+    /// Whether the user set `representative` to canonicalise the `ActorModel`'s states. That
+    /// function is ignored, because it cannot permute the state added here, such as clocks.
     pub had_representative: bool,
     pub restrictions: fn(&M) -> Restrictions,
     pub has_symmetry: fn(&M) -> bool,
@@ -92,10 +92,10 @@ pub struct Phases<M: Model> {
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
-/// The results of a search that [`Exploration`] has no fields for.
+/// Search results that supplement an [`Exploration`].
 #[derive(Default)]
 struct Ending {
-    /// Why the search stopped, if it stopped on request.
+    /// The requested stop condition that ended the search, if any.
     stopped: Option<Stop>,
     facts: Option<Facts>,
 }
@@ -278,8 +278,8 @@ impl<M: Checkable> Check<M> {
         }
         let mut defaults = match (self.default_strength, &self.actors) {
             (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // This default covers every action, and an action can be in only one fairness class.
-            // The default therefore applies only if the user has added no assumption.
+            // This default puts every action in one fairness class. Classes cannot overlap, so the
+            // default applies only if the user has added no fairness assumption.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -376,8 +376,8 @@ impl<M: Checkable> Runner for Check<M> {
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut worst_runs = Vec::new();
-        // Pass the original model here, not the narrowed one. The report identifies a run by the
-        // indexes of its actions, and narrowing would change those indexes.
+        // Pass `self.model`, not the restricted copy from `narrowed`. The report identifies a run
+        // by its action indexes, which differ in the copy.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {
@@ -453,7 +453,7 @@ impl<M: Checkable> Runner for Check<M> {
         }
         let (model, properties) = (Arc::clone(&self.model), self.properties.clone());
         let (fairness, mut check) = (self.assumptions(&properties), self.clone());
-        // The Explorer ends a search early through `stop_at` instead.
+        // The Explorer uses `stop_at` instead of `stop_early`.
         check.choices.flags.stop_early = None;
         let search = move |model: &M, properties: &[_], fairness: &[_], watched: Watched<'_>| {
             let settings = check.choices.applied_to(watched.settings);

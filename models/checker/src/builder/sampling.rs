@@ -18,8 +18,9 @@ where
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
     /// Samples runs with message delays, as the command `sample` does. Each run picks its delays,
-    /// timer durations and choices at random, and checks the invariants at every step. The model
-    /// may have any size. Its bounds limit only the [initial faults](crate::Beginning::Faults).
+    /// timer durations and choices at random, and checks the invariants at every step. The state
+    /// space may be arbitrarily large. The model's bounds apply only to the
+    /// [initial faults](crate::Beginning::Faults).
     ///
     /// # Errors
     ///

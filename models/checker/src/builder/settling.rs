@@ -55,8 +55,8 @@ fn role(name: &str) -> &str {
         .map_or(name, |it| it.0)
 }
 
-/// Describes the maximal sets of actors that may stay down. Uses roles ("a proposer and 2
-/// acceptors") if any actors with those roles may stay down, and the actors' names otherwise.
+/// Describes the maximal sets of actors that may stay down. Writes "a proposer and 2 acceptors" if
+/// it does not matter which proposer and acceptors are down. Otherwise lists the actors' names.
 fn down(sets: &[Vec<usize>], names: &[String]) -> Option<String> {
     let described = |set: &Vec<usize>| {
         let by_role = set

@@ -1,4 +1,4 @@
-//! After an undecided run, reports how the search was growing and suggests commands to try.
+//! Reports how an inconclusive search was growing, and suggests commands to try.
 
 use clap::{ArgMatches, Command, ValueEnum};
 use itertools::Itertools;
@@ -31,7 +31,7 @@ pub struct Undecided<'a> {
     pub matches: &'a ArgMatches,
     pub planned: &'a Planned<'a>,
     pub report: &'a Report,
-    /// Whether this instance is the only one in the run.
+    /// Whether the command checks only this instance.
     pub is_alone: bool,
     pub samples: &'a [Progress],
 }
@@ -77,7 +77,6 @@ impl Undecided<'_> {
         }
     }
 
-    /// Whether a property of states or steps is undecided.
     fn is_safety_open(&self) -> bool {
         let is_safety = |it: &&PropertyReport| it.kind != "reduction" && !is_liveness(it.kind);
         (self.report.properties.iter().filter(is_safety)).any(|it| it.holds.is_none())
@@ -87,11 +86,11 @@ impl Undecided<'_> {
         FlagList::given(self.planned.entry, &self.planned.flags)
     }
 
-    /// Formats a command line for this instance. `flags` are for the model, and `own` for `verb`.
+    /// Formats a command line. `flags` are the model's flags, and `own` are the subcommand's flags.
     fn command(&self, verb: &str, flags: &FlagList, own: &str) -> String {
         let (entry, instance) = (self.planned.entry, &self.planned.instance);
         let mut words = vec![verb.to_owned(), entry.name().to_owned()];
-        // Without flags, name even `DEFAULT`, because a bare `check MODEL` runs several instances.
+        // A bare `check MODEL` runs several instances, so even `DEFAULT` may need `--instance`.
         if instance != DEFAULT || flags.0.is_empty() && entry.instances().len() > 1 {
             words.extend(["--instance".to_owned(), instance.clone()]);
         }
@@ -111,7 +110,7 @@ impl Undecided<'_> {
             .to_owned()
     }
 
-    /// Returns the command that checks the instance with `flags` added, if they are valid.
+    /// Returns the `check` command with `flags` added, or `None` if the model rejects them.
     fn changed(&self, flags: &str) -> Option<String> {
         let (entry, flags) = (self.planned.entry, FlagList::of_text(flags));
         let flags = self.given().with(&flags);

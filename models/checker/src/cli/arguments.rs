@@ -57,7 +57,7 @@ pub fn wants_stateright(explore: &ArgMatches) -> bool {
 }
 
 /// Returns an error if a search flag, such as `--threads`, is given to a command that does not
-/// search. A flag is allowed if the command declares it itself.
+/// search. The command's own flags are always allowed.
 pub fn refuse_search_flags(
     line: &CommandLine,
     matches: &ArgMatches,
@@ -221,7 +221,7 @@ pub fn last_given<'a, T: Clone + Send + Sync + 'static>(
     after.or_else(|| given(check, flag))
 }
 
-/// The values of `--property`, before and after the model's name.
+/// All values of `--property`. The flag may appear both before and after the model's name.
 pub fn properties(check: &ArgMatches) -> Vec<&str> {
     let after = check.subcommand().map(|(_, flags)| flags);
     let places = std::iter::once(check).chain(after);

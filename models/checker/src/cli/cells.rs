@@ -17,8 +17,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
-/// The default state limit for each combination of features. With this limit, `--deep` runs
-/// overnight.
+/// The default state limit per combination of features. It lets `--deep` finish overnight.
 const STATES_MAX: usize = 3_000_000;
 
 /// The maximum number of failed or undecided reports to print.
@@ -35,7 +34,7 @@ enum Checked {
 pub struct Cells {
     /// The outcome of each combination of features that was checked.
     pub outcomes: Vec<Outcome>,
-    /// The number of searches that reached the limit without a violation.
+    /// The number of searches that reached the state limit without finding a violation.
     pub cut_short: usize,
     states: usize,
     states_max: usize,

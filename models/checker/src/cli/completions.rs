@@ -14,7 +14,7 @@ use crate::families::entry::find;
 use crate::reports::listed::UsageError;
 use crate::reports::report::Outcome;
 
-/// Runs `completions`. `matches` must cover the whole command line.
+/// Runs `completions`. `matches` must be the top-level matches, not the subcommand's.
 pub fn run(
     line: &CommandLine,
     program: &Path,

@@ -70,7 +70,6 @@ pub fn run(line: &CommandLine, all: &ArgMatches) -> Result<Outcome, UsageError> 
     Ok(Outcome::AsExpected)
 }
 
-/// Returns the indices of the properties whose counterexample may be exported.
 fn wanted(
     opened: &Opened,
     presentation: &Presentation,

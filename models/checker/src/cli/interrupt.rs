@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::layout::{count, counted};
 use crate::reports::report::Outcome;
 
-/// After Ctrl-C, the program has this long to print its report before the handler exits. A large
+/// After Ctrl-C, the program has this long to print its report before it is terminated. A large
 /// search may miss this deadline while it indexes or frees its states.
 const GRACE: Duration = Duration::from_millis(700);
 

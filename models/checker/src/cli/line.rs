@@ -35,7 +35,7 @@ pub struct CommandLine {
 
 /// A command that a program adds to those of the checker.
 pub trait AddedCommand: Sync {
-    /// Defines the command's name and arguments. The checker adds its global flags.
+    /// Defines the command's name and arguments. The global flags are added automatically.
     fn command(&self) -> Command;
 
     /// Runs the command.

@@ -55,8 +55,7 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     format!("{}{next}", line(reports))
 }
 
-/// Whether `--liveness` would succeed for this instance. The first condition avoids building the
-/// model when the flag would add no assumptions.
+/// Whether this instance accepts `--liveness`. `for_liveness` builds the model, so it runs last.
 fn can_add_liveness(planned: &Planned<'_>) -> bool {
     let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
     !entry.liveness_assumptions(instance, flags).is_empty()

@@ -204,7 +204,7 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// Prints any panic, all unexpected verdicts, and the details of `is_wanted` properties.
+    /// Prints any panic and all unexpected verdicts. `is_wanted` selects further verdicts to print.
     fn findings(&self, report: &Report, is_wanted: impl Fn(&PropertyReport) -> bool) {
         if let Some(panic) = &report.panic {
             paragraph(&format!("The model panicked: {}", panic.message));

@@ -1,4 +1,4 @@
-//! Selects this process's share of a sharded run, and prints the first and last line of its report.
+//! Selects this process's share of the work (`--shard`), and prints the report's header and footer.
 
 use std::hash::{DefaultHasher, Hasher};
 

@@ -23,7 +23,7 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// Whether the instance is a combination of features that `--deep` generated. Such instances
+    /// Whether the instance is a cell of the feature coverage matrix, which `--deep` adds. Cells
     /// come last in a plan.
     pub is_cell: bool,
 }
@@ -33,7 +33,7 @@ pub struct Plan<'a> {
     pub instances: Vec<Planned<'a>>,
     /// Whether the plan has all default instances of its models, with all their properties.
     pub is_whole: bool,
-    /// The flags that `--liveness` has added.
+    /// The model flags that `--liveness` added to enable a liveness property.
     pub assumed: Option<Assumed>,
 }
 

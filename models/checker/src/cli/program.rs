@@ -49,7 +49,7 @@ impl<P: Args + Clone + Serialize + Sync + 'static> Program<P> {
         self.main_with_args(std::env::args_os().collect())
     }
 
-    /// Runs the command line with these arguments, the program's name first.
+    /// Runs the command line with these arguments. The first one is the program's name.
     pub fn main_with_args(self, arguments: Vec<OsString>) -> ExitCode {
         self.main_with_commands(arguments, &[])
     }

@@ -1,4 +1,4 @@
-//! Implements `--shard I/N`, which splits a run among jobs and frames each job's JSON report.
+//! Implements `--shard I/N`, which splits a command's work among `N` jobs.
 //!
 //! Instances and mutants are assigned round-robin, because adjacent ones have similar sizes. Seeds
 //! are split into contiguous ranges.

@@ -43,8 +43,8 @@ impl<'a> Judged<'a> {
                     continue;
                 }
                 let shown = match Shown::of(report, property) {
-                    // Do not trust "holds" in a failed instance. The failure may be an unsound
-                    // reduction, which would invalidate this verdict.
+                    // Do not trust "holds" if the instance has an unexpected verdict. The cause may
+                    // be an unsound reduction, which would invalidate this verdict too.
                     Shown::Holds if report.outcome() == Outcome::NotAsExpected => Shown::Undecided,
                     shown => shown,
                 };
@@ -94,7 +94,7 @@ fn states(reports: &[Report]) -> usize {
     reports.iter().map(|report| report.states.unique).sum()
 }
 
-/// Prints a line that ends with the number of states, at the right margin.
+/// Prints `text`, and right-aligns the number of states on the same line.
 fn print_with_states(text: &str, reports: &[Report]) {
     let states = match states(reports) {
         few @ ..100_000 => counted(few, "state"),
@@ -157,7 +157,7 @@ pub fn legend(all: &[&dyn Entry]) {
     }
 }
 
-/// Formats the verdict on the property that several models share, if that property was checked.
+/// Formats one verdict for a property that several models share. `None` if it was not checked.
 fn shared_line(line: &CommandLine, checked: &[Checked<'_>]) -> Option<String> {
     let judged = checked.iter().filter_map(|&(entry, reports)| {
         let presentation = entry.presentation();
@@ -229,7 +229,6 @@ fn in_a_line(presentation: &Presentation, reports: &[Report]) -> String {
     format!("{hold} ✓, {violated} ✗ (expected)")
 }
 
-/// Counts the instances that had an unexpected verdict or were left undecided, if there are any.
 fn trouble(reports: &[Report]) -> Option<String> {
     let counts = reports.iter().counts_by(|r| r.outcome().exit_code());
     let instances = |outcome: Outcome| {

@@ -81,7 +81,7 @@ impl<'a> ShortSwarm<'a> {
         })
     }
 
-    /// Runs the batches that follow the first batch, each in a child process.
+    /// Runs every batch except the first, each in a child process.
     fn add_batches(
         &mut self,
         batches: usize,
@@ -106,9 +106,9 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// Adds the next batch to the totals. `passed` is `None` if the batch did not pass in its child
-    /// process. The batch is then rerun in this process, because building its report needs the
-    /// model.
+    /// Adds the next batch to the totals. `passed` holds the child process's state counts, or
+    /// `None` if the child failed. A failed batch is rerun in this process, because building its
+    /// report needs the model.
     fn add_batch(
         &mut self,
         passed: Option<child::States>,
@@ -235,7 +235,7 @@ mod tests {
     use crate::families::instances::{DEFAULT, Instance};
     use crate::properties::{Claimed, Condition, Property};
 
-    /// A counter that overflows only if it has both features.
+    /// A counter that overflows only if `fast` is set and `extra` is large.
     #[derive(Args, Clone, Copy, Default, Serialize)]
     struct Counter {
         #[arg(long, action = ArgAction::Set)]

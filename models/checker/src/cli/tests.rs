@@ -22,7 +22,7 @@ thread_local! {
     static RECEIVED: RefCell<Vec<bool>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A model with one state, which records the settings of its searches.
+/// A one-state model. It records the settings of each search in `RECEIVED`.
 struct Recorder;
 
 impl Model for Recorder {
@@ -233,7 +233,7 @@ fn fail_fast_skips_the_instances_after_an_unexpected_verdict() {
     assert_eq!(checked(MODELS, "test check counter --fail-fast").len(), 1);
 }
 
-/// Counts up to a limit, in each of 1,000 lanes.
+/// A model with 1,000 initial states, each of which counts up to `limit`.
 #[derive(Args, Clone, Copy, Default, Serialize)]
 struct Lanes {
     #[arg(long)]

@@ -53,7 +53,7 @@ struct Disabled {
 }
 
 impl Change {
-    /// Returns the changes to try: the next higher number, or every other choice of `parameter`.
+    /// Returns the changes to try. A number is incremented. Other types try all alternatives.
     fn of(parameter: &Parameter) -> Vec<Self> {
         let values = match &parameter.value {
             Value::Number(number) => {

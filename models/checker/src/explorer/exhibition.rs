@@ -1,4 +1,4 @@
-//! A model that is open in the server, with its background search and its cached results.
+//! Holds a model that the Explorer is serving, with its background search and cached results.
 
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -53,7 +53,7 @@ impl Exhibition {
         })
     }
 
-    /// Stateright's Explorer of this model, which starts on first use.
+    /// Returns Stateright's Explorer for this model. The first call starts its server.
     pub fn stateright(&self, limits: Limits) -> Result<StaterightPage, ServeError> {
         let mut page = lock(&self.stateright);
         match &*page {

@@ -45,7 +45,7 @@ impl Hosts {
         }
     }
 
-    /// Returns the reason if the request must be refused.
+    /// Checks the request's host and origin. The error says why the request is refused.
     pub fn admit(&self, request: &Request) -> Result<(), String> {
         let authority = request.header("Host");
         if let Some(host) = authority.map(host_of).filter(|host| !self.is_ours(host)) {

@@ -31,8 +31,8 @@ pub fn listed(model: &dyn Entry) -> Value {
     })
 }
 
-/// Returns the front-page card of `model`. If the model supports free play (lifted bounds), the
-/// card links to that mode.
+/// Returns the front-page card of `model`. The card links to free play, the mode without bounds, if
+/// the model supports it.
 pub fn card(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter().map(|tour| {
         let texts = tour.runs.iter().flat_map(|run| &run.texts);

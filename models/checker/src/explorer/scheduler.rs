@@ -12,7 +12,7 @@ use crate::reports::exhibit::Exhibit;
 use crate::reports::shown::{ActionKind, InFlight, Intervention};
 use crate::search::erased::{ErasedAction, ErasedState};
 
-/// If `is_free`, the scheduler drops messages from a blocked link that holds more than this many.
+/// In free play (no bounds), a blocked link loses messages once it holds more than this many.
 const STUCK_MAX: usize = 2;
 
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
@@ -155,8 +155,8 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether this step newly violates a safety property. If `is_free`, expected violations are
-    /// ignored, because a weakly consistent object violates a dozen guarantees by design.
+    /// Whether this step newly violates a safety property. Free play (`is_free`) ignores expected
+    /// violations, because a weakly consistent object violates a dozen guarantees by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

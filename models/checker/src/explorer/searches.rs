@@ -15,10 +15,10 @@ use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
 use crate::search::{Options, Settings};
 
-/// The searches of one model.
+/// The Explorer's background searches of one model (`exhibit`).
 pub struct Searches {
     pub exhibit: Arc<Exhibit>,
-    /// The latest search.
+    /// The most recently started search.
     search: Mutex<Option<Arc<Search>>>,
     /// The verdict on each property, once there is one.
     verdicts: Mutex<Vec<Option<FoundVerdict>>>,
@@ -70,7 +70,7 @@ impl Searches {
         })
     }
 
-    /// Starts a search. If `claim` is given, it ends once the property at that index is decided.
+    /// Starts a search. `claim` is a property index: if given, deciding it ends the search.
     pub fn start(self: &Arc<Self>, claim: Option<usize>, limits: Limits) -> Arc<Search> {
         let search = Arc::new(Search {
             claim,

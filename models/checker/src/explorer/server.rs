@@ -246,7 +246,7 @@ impl Server {
             let position = claim.parse().ok().filter(|position| *position < count);
             position.ok_or_else(|| Refused(400, format!("there is no property {claim}")))
         });
-        // Hold the lock while starting the search, so that the last one started is the one kept.
+        // Lock before starting, so that concurrent requests cannot stop the newer search.
         let mut latest = lock(&self.search);
         let started = exhibition.searches.start(claim.transpose()?, self.limits);
         if let Some(previous) = latest.replace(started) {
@@ -311,8 +311,8 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
 
 /// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // A window omits earlier steps, on which the status of a liveness property depends. It
-    // therefore needs `play=free`, which lifts the model's bounds and has no liveness properties.
+    // Liveness depends on the steps before `from`, which the response omits. So require
+    // `play=free`, the mode without model bounds or liveness properties.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,
@@ -391,7 +391,7 @@ fn methods(path: &str) -> &'static [&'static str] {
     }
 }
 
-/// Returns the path to forward to Stateright's Explorer, or `None` if `path` belongs elsewhere.
+/// Returns the path to forward to Stateright's Explorer, if the request is for that Explorer.
 fn stateright_path(path: &str) -> Option<&str> {
     let below = path.strip_prefix("/stateright");
     let below = below.filter(|path| path.starts_with('/'));

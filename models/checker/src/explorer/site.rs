@@ -46,12 +46,12 @@ impl Site {
         })
     }
 
-    /// The address for a browser on this machine.
+    /// The URL at which a local browser can reach the Explorer.
     pub fn url(&self) -> String {
         format!("http://{}/", self.host_and_port())
     }
 
-    /// The host and port for a browser on this machine.
+    /// The host and port at which a local browser can reach the Explorer.
     pub fn host_and_port(&self) -> String {
         host_and_port(self.address)
     }

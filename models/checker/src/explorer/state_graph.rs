@@ -92,9 +92,8 @@ impl StateGraph {
         Some(graph)
     }
 
-    /// Builds the graph around the last state of a run. `numbers` encodes the whole run, and `end`
-    /// holds its last few steps. The graph has the states of `end` and the nearest successors of
-    /// the last state.
+    /// Builds the graph of a run's last few states (`end`) and of the nearest successors of its
+    /// final state. `numbers` encodes the whole run.
     pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
         let mut graph = Self {
             nodes_max: NEARBY_MAX,

@@ -14,8 +14,8 @@ use crate::search::erased::ErasedModel;
 pub struct Trail(Mutex<Option<(RunNumbers, Run<ErasedModel>)>>);
 
 impl Trail {
-    /// Replays the run that `numbers` encodes, and returns it without its first `from` steps. If
-    /// the run is shorter, only its last state is returned. `numbers.cycle` is ignored.
+    /// Replays the run that `numbers` encodes, and omits its first `from` steps. If the run has
+    /// fewer steps, only its last state is returned. `numbers.cycle` is ignored.
     pub fn follow(
         &self,
         exhibit: &Exhibit,

@@ -71,8 +71,8 @@ impl FlagList {
     }
 }
 
-/// Turns the model's validation message `why` into a usage error. If `why` mentions flags that the
-/// user did not give, the error first lists the values that the instance gives them.
+/// Turns the model's validation message `why` into a usage error. `why` may mention flags that come
+/// from the instance and not from the user. The error then lists their values first.
 pub(super) fn conflict(
     entry: &dyn Entry,
     (instance, parameters): (&str, Value),
@@ -101,7 +101,7 @@ pub(super) fn conflict(
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,
-    /// The reason why the model's preferred liveness method does not apply, if another is used.
+    /// Why the model's preferred way to check liveness was rejected. `None` if it was not.
     pub fallback: Option<String>,
 }
 

@@ -14,7 +14,7 @@ use crate::reports::shown::{AsTree, Shows};
 use crate::search::together::{Sign, occur_together};
 use crate::search::{Options, Settings};
 
-/// A type-erased model with its properties, as the command line uses it.
+/// A model and its properties, type-erased for the command line.
 pub trait AnyModel {
     /// Checks the properties.
     fn check(&self, named: Named, engine: Engine, options: &Options<'_>) -> CheckReport;
@@ -46,7 +46,8 @@ pub trait AnyModel {
         None
     }
 
-    /// Whether the environment and the selected properties allow subsumption.
+    /// Whether the environment and the selected properties allow subsumption. Subsumption skips a
+    /// state if a visited state differs from it only by having more messages.
     #[doc(hidden)]
     fn allows_subsumption(&self, _settings: &Settings<'_>) -> bool {
         false
@@ -61,7 +62,7 @@ pub trait AnyModel {
 /// [`AnyModel`].
 #[doc(hidden)]
 pub trait Runner {
-    /// Builds the model, and passes it to [`run`].
+    /// Builds the model, and passes it to the free function [`run`].
     fn run(&self, request: &Request<'_>) -> Report;
 
     /// See [`AnyModel::occur_together`].

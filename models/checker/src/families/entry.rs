@@ -119,7 +119,7 @@ pub trait Entry: Sync {
         options: &Options<'_>,
     ) -> Result<CheckReport, UsageError>;
 
-    /// Like [`check`](Self::check), but takes `Settings`. By default, only their `options` apply.
+    /// Like [`check`](Self::check). The default implementation uses only `settings.options`.
     ///
     /// # Errors
     ///
@@ -160,8 +160,8 @@ pub trait Entry: Sync {
     fn check_mutant(&self, mutant: &str, options: &Options<'_>)
     -> Result<MutantReport, UsageError>;
 
-    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. By default, only their
-    /// `options` apply.
+    /// Like [`check_mutant`](Self::check_mutant), but takes `Settings`. The default implementation
+    /// uses only `settings.options`.
     ///
     /// # Errors
     ///
@@ -259,7 +259,7 @@ pub enum Subject<'a> {
 }
 
 impl<'a> Subject<'a> {
-    /// Selects a subject by name. If neither name is given, it is the default instance.
+    /// Selects an instance or a mutant by name. With no names, selects the default instance.
     pub fn named(instance: Option<&'a str>, mutant: Option<&'a str>) -> Self {
         match mutant {
             Some(name) => Self::Mutant { name, instance },

@@ -33,8 +33,8 @@ pub trait Family: Sync {
     /// The family's purpose, in a line.
     const SUMMARY: &'static str;
 
-    /// The named instances. Flags without an instance name apply to the instance `default`, or to
-    /// the first instance if none has that name.
+    /// The named instances. If the user gives flags but names no instance, the flags modify the
+    /// instance `default`. If no instance has that name, they modify the first one.
     fn instances() -> Vec<Instance<Self::Parameters>>;
 
     /// Says which search algorithm each instance uses, and whether `--deep` checks the instance.
@@ -163,7 +163,7 @@ pub trait Family: Sync {
     /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
-    /// The file that `coverage --generate` writes: the generated instances to check by default.
+    /// The generated instances to check by default, as written by `coverage --generate`.
     const COMBINATIONS: &'static str = "";
 
     /// Additional tables for the report, such as the cost of a decision or a comparison with other
@@ -176,8 +176,8 @@ pub trait Family: Sync {
     /// Whether `tables` includes the verdicts, so that `check MODEL` omits its list of properties.
     const TABULATES_REFUTED: bool = false;
 
-    /// The titles, bounds and headline properties to display. By default, reports show the raw
-    /// names and parameters.
+    /// The titles, bounds and highlighted properties that reports show. By default, they show the
+    /// raw names and parameters.
     fn presentation() -> Presentation {
         Presentation::default()
     }
@@ -240,8 +240,8 @@ impl<P: Serialize> Chosen<P> {
     }
 }
 
-/// Selects the search algorithm: the user's choice, or else the instance's declared one. Without
-/// either, an unmodified instance uses the full search, to reproduce its recorded state count.
+/// Selects the search algorithm. The user's choice overrides the instance's declared algorithm. An
+/// unmodified instance defaults to the full search, to reproduce its recorded state count.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);

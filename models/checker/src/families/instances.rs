@@ -188,7 +188,7 @@ fn heading(line: &'static str) -> (&'static str, &'static str, &'static str) {
     (name, words, summary)
 }
 
-/// Says when an instance is checked, and with which search algorithm.
+/// An instance's search algorithm, and whether `--deep` includes the instance.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]

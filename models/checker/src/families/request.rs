@@ -94,7 +94,7 @@ pub struct Report {
     pub timing: Option<&'static str>,
     /// A note on how the search used symmetry between actors, or why it used none.
     pub symmetry: Option<String>,
-    /// A note on the progress of the search that `by_rounds` enables, or on why it was not used.
+    /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.
     pub rounds: Option<String>,
     /// If the search stopped because the state space looks infinite, these lines show a run and the
     /// parts of the state that keep growing.
@@ -174,7 +174,7 @@ impl Report {
         self.panic.is_some() || self.properties.iter().any(is_bug)
     }
 
-    /// The number of distinct states when messages are ignored, if the search used subsumption.
+    /// The number of distinct states, disregarding messages in flight. `None` without subsumption.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption.map(|it| it.tuples)
     }
@@ -245,7 +245,7 @@ impl Deref for Report {
     }
 }
 
-/// Wraps a plain `CheckReport`, for models that do not override the hidden `report` method.
+/// Wraps a plain `CheckReport`, for models that do not override `Entry::report`.
 impl From<CheckReport> for Report {
     fn from(check: CheckReport) -> Self {
         Self {

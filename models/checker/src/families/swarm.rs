@@ -16,7 +16,7 @@ use crate::reports::report::{CheckReport, Engine, Outcome, PropertyReport};
 use crate::search::memory_limit::MemoryLimit;
 use crate::search::{Settings, Walks};
 
-/// The instance name in the report of a swarm that found no violation.
+/// The report uses this as its instance name if no random walk finds a violation.
 pub const NAME: &str = "swarm";
 
 /// The flags of the walk with this seed. See [`Family::SWARM`](crate::entry::Family::SWARM).
@@ -115,8 +115,8 @@ pub fn run(
     Ok((report, count))
 }
 
-/// Names the reachability properties on the `reaches:` lines of the swarm's declaration. The report
-/// says how many walks satisfy each of them.
+/// The property names on the `reaches:` lines of `Family::SWARM`. The report counts the walks that
+/// satisfy each of these reachability properties.
 pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
     (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
 }
@@ -130,7 +130,7 @@ fn is_failure(report: &CheckReport) -> bool {
     report.outcome() == Outcome::NotAsExpected
 }
 
-/// Sums two reports without violations. A property is decided if either walk decided it.
+/// Merges the reports of walks that found no violation. Each property keeps its first verdict.
 fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum.states.unique += report.states.unique;
     sum.states.generated += report.states.generated;
@@ -149,7 +149,7 @@ fn added(mut sum: CheckReport, report: CheckReport) -> CheckReport {
     sum
 }
 
-/// The state shared by the threads of a swarm. `next` is an offset from `settings.first_seed`.
+/// The state that the walking threads share. The next seed is `settings.first_seed + next`.
 struct Swarm<'a> {
     entry: &'a dyn Entry,
     settings: &'a Settings<'a>,

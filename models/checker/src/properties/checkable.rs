@@ -5,8 +5,8 @@ use std::hash::Hash;
 
 use stateright::Model;
 
-/// A model that the command line and the Explorer accept. The bounds are those of Stateright's own
-/// Explorer, and every model that meets them implements this trait.
+/// A model that the command line and the Explorer accept. This trait is implemented for every model
+/// that meets the trait bounds of Stateright's own Explorer.
 pub trait Checkable:
     Model<
         State: Clone + Debug + Hash + PartialEq + Send + Sync,

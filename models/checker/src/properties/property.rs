@@ -15,7 +15,7 @@ pub const SAME_STEPS: &str =
 pub const SYMMETRIC: &str =
     "a state and its representative agree on properties and enabled actions";
 
-/// The name of the verdict that reports a nondeterministic model, whose runs cannot be replayed.
+/// The property name under which a nondeterministic model is reported: its runs cannot be replayed.
 pub const DETERMINISTIC: &str = "each step has one result";
 
 /// A predicate over states.
@@ -309,7 +309,7 @@ pub enum Strength {
 pub struct Fairness<M: Model> {
     /// A noun phrase for the fair actions, such as "delivery of each message".
     pub name: &'static str,
-    /// The strength of the assumption.
+    /// Whether the fairness is weak or strong.
     pub strength: Strength,
     /// Maps an action to the number of its class, or to `None` if this assumption does not cover
     /// it. If several assumptions cover an action, only the first applies.

@@ -68,7 +68,7 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the panic occurred. `None` if there was no state yet,
     /// or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action whose execution or property checks panicked, including checks of its next state.
+    /// The action that caused the panic, during its execution or a check of its step or next state.
     /// `None` if the panic occurred while examining the run's last state or listing its actions.
     pub action: Option<M::Action>,
 }
@@ -235,8 +235,8 @@ pub struct Exploration<M: Model> {
     pub panic: Option<Panic<M>>,
 }
 
-/// The peak memory use of a search. It excludes the frontier: the states of the current and the
-/// next level, and their transitions.
+/// The peak memory use of a search, excluding the frontier. The frontier consists of the current
+/// and the next breadth-first level, with their transitions.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Memory {
     /// Bytes for the visited states.

@@ -149,7 +149,8 @@ where
         match condition {
             Condition::Eventually(_) => !states.iter().any(&is_goal),
             Condition::LeadsTo { .. } => {
-                // A violation needs a trigger after the last goal state, and no goal on the cycle.
+                // The property is violated if a trigger state follows the last goal state, and the
+                // cycle has no goal state.
                 let after = states.iter().rposition(&is_goal).map_or(0, |at| at + 1);
                 after <= begins && states[after..].iter().any(is_trigger)
             }

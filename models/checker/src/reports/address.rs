@@ -14,7 +14,7 @@ use crate::search::explore::panic_message;
 /// The Explorer's default host and port.
 pub const DEFAULT_ADDRESS: &str = "127.0.0.1:3000";
 
-/// The URL that opens a run in the Explorer that serves `model` at `address` (`HOST:PORT`).
+/// Returns the Explorer's URL for `run`. `address` is the Explorer's `HOST:PORT`.
 ///
 /// # Panics
 ///

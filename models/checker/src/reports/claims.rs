@@ -131,8 +131,8 @@ fn of_claim<M: Model>(model: &M, claim: &Property<M>, run: &Run<M>) -> Vec<Here>
             };
             of_states(&|at, _| {
                 let so_far = &states[..=at];
-                // `case` selects one of the property's (trigger, goal) pairs. Find the earliest
-                // state in which the trigger held and the goal has not held since.
+                // `case` selects one of the property's (trigger, goal) pairs. Find the first
+                // trigger state that comes after the last goal state.
                 let waits = |case: usize| {
                     let goals = so_far.iter().rposition(|state| goal(model, state, case));
                     let next = goals.map_or(0, |goal| goal + 1);

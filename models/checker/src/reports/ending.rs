@@ -28,7 +28,7 @@ impl Stop {
         matches!(self, Self::Decided | Self::Depth(_))
     }
 
-    /// The inverse of `Display`.
+    /// Parses the text that `Display` writes.
     pub fn of_released(text: &str) -> Option<Self> {
         let number = text.split(' ').find_map(|word| word.parse().ok());
         let number = number.unwrap_or(0);
@@ -83,13 +83,13 @@ impl Subsumption {
         "merged states only prove invariants",
     ];
 
-    /// Returns the `name` and `reason` fields of the `PropertyReport` that records subsumption.
+    /// Encodes `self` as the `name` and `reason` of a pseudo-property in the report.
     pub fn verdict(self) -> (&'static str, String) {
         let name = Self::NAMES[usize::from(self.is_merged)];
         (name, format!("{} tuples", self.tuples))
     }
 
-    /// The inverse of [`Self::verdict`].
+    /// Decodes the `name` and `reason` that [`Self::verdict`] returns.
     pub fn of_released(name: &str, reason: &[String]) -> Option<Self> {
         Some(Self {
             is_merged: Self::NAMES.iter().position(|own| *own == name)? == 1,

@@ -1,4 +1,4 @@
-//! A type-erased model for the Explorer, which describes states, properties and runs as text.
+//! A type-erased model that describes its states, properties and runs as text for the Explorer.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -148,7 +148,7 @@ pub(crate) struct Watched<'a> {
     pub settings: &'a Settings<'a>,
     /// Receives early verdicts while the search is still running.
     pub early: Option<&'a dyn Fn(Found)>,
-    /// Receives the name and the worst-case time of each liveness property that has one.
+    /// Receives a liveness property's name and its worst-case time to reach the goal, if known.
     pub worst_case: &'a dyn Fn(&'static str, Duration),
 }
 
@@ -310,7 +310,7 @@ impl Exhibit {
         }
     }
 
-    /// Returns a handle to the same model, which another thread can own.
+    /// Returns a handle that lets another thread use this model.
     pub(crate) fn shared(&self) -> Arc<Self> {
         let (model, properties, fairness) = self.claimed.parts();
         Arc::new(Self {
@@ -468,7 +468,7 @@ impl Exhibit {
         Ok(self.typed.diagram(&run, width, colours))
     }
 
-    /// Searches all states, or stops once the property with the index `claim` is decided.
+    /// Searches all states. If `claim` is a property's index, stops once that property is decided.
     pub fn search(&self, claim: Option<usize>, options: &Options<'_>) -> Found {
         let mut settings = Settings::from(options.clone());
         settings.options.stop_at = claim.map(|claim| self.claimed.properties[claim].name);

@@ -55,8 +55,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the run ends by stuttering, `of_cycle` would list the final state. The report already
-    // prints that state if the property was expected to hold.
+    // Avoid printing the final state twice. `of_cycle` lists it if the run ends by stuttering, and
+    // the report prints it if the property was expected to hold.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

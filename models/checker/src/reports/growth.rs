@@ -1,4 +1,4 @@
-//! Diagnoses a long run by listing its recurring steps and the parts of its state that grow.
+//! Explains why a run is long. Lists the recurring steps and the growing parts of the state.
 
 use itertools::Itertools;
 

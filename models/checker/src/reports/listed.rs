@@ -12,7 +12,7 @@ pub struct InstanceSummary {
     pub instance: &'static str,
     /// The instance's purpose, in a line.
     pub summary: &'static str,
-    /// The flags that override the default parameters, if the instance was written as flags.
+    /// The flags that override the default parameters. Empty unless flags define the instance.
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,
@@ -40,7 +40,7 @@ pub struct MutantSummary {
 #[error("{0}")]
 pub struct UsageError(pub String);
 
-/// An error lists no more known names than this.
+/// The maximum number of valid names that an error message lists.
 const LISTED_MAX: usize = 8;
 
 /// The minimum Jaro-Winkler similarity for suggesting a name.

@@ -32,7 +32,7 @@ pub struct About {
     pub instance: String,
     /// The purpose of the instance, in a line.
     pub summary: &'static str,
-    /// The mutant, if one is open.
+    /// The mutant that the Explorer shows, or `None` for the unmodified protocol.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mutant: Option<MutantSummary>,
 }

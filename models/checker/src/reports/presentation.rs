@@ -32,19 +32,19 @@ pub struct Presentation {
     /// A sentence may span several indented lines. A lookup tries the keys `MODEL: PROPERTY`,
     /// `PROPERTY` and `MODEL`, in that order.
     pub reasons: &'static str,
-    /// The properties that the summary highlights. If there are fewer than two, the summary prints
-    /// the whole model on one line.
+    /// The properties that the summary highlights. With fewer than two, the model gets only one
+    /// line in the summary.
     pub headlines: Vec<Headline>,
-    /// A headline that several models share. The summary prints it once, after the last such model.
-    /// That last model supplies the bounds, and must have at least two `headlines`.
+    /// A summary line that several models share. It is printed once, after the last of them. That
+    /// model supplies the printed bounds, and must have at least two `headlines`.
     ///
     /// The text may contain two placeholders. `{models}` becomes the models with the worst verdict,
     /// and `{program}` becomes the program's name.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// A short form of `bounds` for the summary, with only the main bounds. The slice holds the
-    /// parameters of one or more instances. The summary always passes one.
+    /// Like `bounds`, but describes only the main bounds, for the summary. The slice has one
+    /// element per instance. The summary always passes a single instance.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
@@ -171,7 +171,7 @@ impl Headline {
         }
     }
 
-    /// Shows the bounds of `instance`. The default is the instance with the most states.
+    /// Makes the headline show the bounds of `instance`, not of the instance with the most states.
     #[must_use]
     pub fn with_bounds_of(self, instance: &'static str) -> Self {
         Self {

@@ -131,7 +131,7 @@ impl PanicReport {
         }
     }
 
-    /// Describes the run to the panic, as lines of text.
+    /// Formats the run that led to the panic.
     pub fn lines(&self) -> Vec<String> {
         let Some(run) = &self.run else {
             return vec!["this engine does not record the run".to_owned()];
@@ -166,8 +166,8 @@ pub struct PropertyReport {
     pub vacuous: bool,
     /// A run that violates the property.
     pub counterexample: Option<RunReport>,
-    /// Details of the verdict: the facts that violate the property, why it is undecided, or the
-    /// bounds within which it holds.
+    /// Explains why the property is violated or undecided. If the property holds, gives the bounds
+    /// within which it holds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
     /// The counterexample's URL. It assumes that the Explorer serves this instance at the default

@@ -110,7 +110,7 @@ impl RunReport {
         lines
     }
 
-    /// Describes the end of an infinite run whose cycle starts after `begins` steps.
+    /// Describes the cycle of an infinite run. `begins` is the number of steps before the cycle.
     fn end(&self, begins: usize) -> String {
         let start = match begins {
             _ if begins >= self.steps.len() => {

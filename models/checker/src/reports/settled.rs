@@ -4,7 +4,7 @@
 
 use serde::Serialize;
 
-/// The bounds and the assumptions under which a liveness property holds after stabilisation.
+/// The worst-case counts and the assumptions of a liveness property that holds after stabilisation.
 #[derive(Clone, Debug, Serialize)]
 pub struct Settled {
     /// The name of the property.

@@ -24,7 +24,7 @@ pub struct GuidedRun {
     pub instance: Option<&'static str>,
     /// The mutant's name, if this is a run of a mutant.
     pub mutant: Option<&'static str>,
-    /// The number of the initial state, from 0.
+    /// The index of the initial state.
     pub initial: usize,
     /// The text of each action, as the Explorer shows it.
     pub actions: Vec<&'static str>,

@@ -174,8 +174,8 @@ impl Tree {
         let Some(brackets) = body.chars().next().and_then(Brackets::opened_by) else {
             return leaf();
         };
-        // Derived `Debug` output has a space before the bracket only for a struct: `Name { .. }`,
-        // but `Name(..)`. Text with any other spacing is prose, and becomes a leaf.
+        // Derived `Debug` prints `Name { .. }` with a space, and `Name(..)` without one. Text with
+        // any other spacing is prose, and becomes a leaf.
         let has_space = body.len() < behind_name.len();
         let is_struct = name.starts_with(char::is_uppercase) && brackets == Brackets::Curly;
         let Some(parts) = inside(body, brackets).filter(|_| has_space == is_struct) else {
@@ -248,7 +248,7 @@ fn embedded(text: &str) -> Option<(usize, usize)> {
     })
 }
 
-/// Strips the quotation marks from `text`, if it has them at both ends and nowhere else.
+/// Returns the text between the quotation marks, if `text` is a single string literal.
 fn quoted(text: &str) -> Option<&str> {
     let inside = text.strip_prefix('"')?.strip_suffix('"')?;
     let mut is_escaped = false;

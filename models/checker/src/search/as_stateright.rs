@@ -20,7 +20,6 @@ const TO_THE_END: &str = "every state is visited";
 /// violation of *eventually* only where a run ends.
 pub struct AsStateright<M: Model> {
     model: M,
-    /// The state properties.
     claims: Vec<Property<M>>,
     purpose: Purpose,
     /// Set this flag to end a search. The model then reports no actions in any state.
@@ -92,7 +91,7 @@ impl<M: Model> AsStateright<M> {
         }
     }
 
-    /// One instance of [`holds`](Self::holds) per index, because Stateright takes no closures.
+    /// Entry `i` evaluates property `i`. Stateright takes function pointers, not closures.
     const HOLDS: [fn(&Self, &M::State) -> bool; PROPERTIES_MAX] = holds![
         0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
     ];

@@ -77,8 +77,8 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// Whether the process is so close to a limit that the search must stop. `grown` is the number
-    /// of resident bytes that the search has added. The same amount of address space must remain
+    /// Whether the process is so close to a limit that the search must stop. The search has added
+    /// `grown` bytes of resident memory so far. Another `grown` bytes of address space must remain
     /// free, because the allocator maps far more memory than it uses.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())

@@ -206,7 +206,7 @@ impl<'a> Search<'a> {
                 if tagged & IS_NOT_ROOT == 0 {
                     let lowest = self.indices.get(state as usize);
                     let mut from = self.stack.len() - 1;
-                    // The component is the root and its descendants that are still on the stack.
+                    // The component consists of the root and the root's descendants on the stack.
                     while from > 0 {
                         let below = self.stack.get(from - 1) as usize;
                         if self.indices.get(below) < lowest {
@@ -252,7 +252,7 @@ impl<'a> Search<'a> {
 enum Fair {
     Yes,
     No,
-    /// The component is unfair, but this subset of its states may contain a fair component.
+    /// Strong fairness fails. These states remain once the offending ones are removed.
     Without(Vec<Number>),
 }
 

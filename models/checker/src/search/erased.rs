@@ -250,7 +250,8 @@ fn on_case<M: Checkable>(holds: &OnCase<M>) -> OnCase<ErasedModel> {
     Arc::new(move |model, state, case| holds(model.revealed::<M>(), state.revealed(), case))
 }
 
-/// Runs [`check_with_stateright`] on the erased model, which is slightly slower but compiled once.
+/// Runs [`check_with_stateright`] on the erased model. Erasure costs a little speed, but the
+/// checker is compiled only once.
 pub(crate) fn check_erased<M: Checkable>(
     model: Arc<M>,
     properties: &[Property<M>],

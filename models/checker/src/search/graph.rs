@@ -51,7 +51,7 @@ impl Expansion {
         }
     }
 
-    /// Adds an outgoing step to the state that was last passed to `begin`.
+    /// Records a step from the state that was last passed to `begin`.
     #[inline]
     pub fn step(&mut self, step: Step) {
         if let Some((_, steps)) = self.states.last_mut() {

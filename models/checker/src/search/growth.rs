@@ -8,8 +8,8 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of a pseudo-property whose counterexample shows unbounded growth. It only passes that
-/// run to the report, which does not list the property.
+/// The name of a pseudo-property that carries a run with unbounded growth to the report. The report
+/// shows the run, but does not list the property.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
 /// A search that has generated fewer states than this is not worth interrupting.
@@ -29,7 +29,7 @@ pub struct Growth {
 }
 
 impl Growth {
-    /// The maximum length of the run that shows the growth.
+    /// The maximum length of the run that is reported as evidence of an infinite state space.
     pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
 
     /// The name of an invariant whose violation ends a search, because the state space is then

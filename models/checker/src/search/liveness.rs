@@ -66,7 +66,7 @@ pub struct Lasso {
 pub enum Finding {
     /// No fair run violates the property.
     Holds,
-    /// The property holds vacuously: the goal is already met wherever it is required.
+    /// The property holds vacuously, because no run ever has to wait for the goal.
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
@@ -132,7 +132,7 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // `way_to` allocates a table as large as `parents`, which may exceed the earlier peak.
+        // The peak memory use may occur in `way_to`, whose table is as large as `parents`.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -171,7 +171,7 @@ impl Space<'_> {
             _ => (0..states as Number).for_each(&mut add_root),
         }
         if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
-            // Every `is_allowed` state is a root here, so a traversal would add nothing.
+            // For these kinds, `is_root` equals `is_allowed`, so the region is already complete.
             return region;
         }
         let all_roots = region.clone();
@@ -384,8 +384,8 @@ impl<'a> Open<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// Records the step from `from` to `to`. The step satisfies every fairness class that has an
-    /// action between these two states.
+    /// Records that the cycle steps from `from` to `to`. Every action that leads from `from` to
+    /// `to` counts as taken, and so satisfies its fairness class.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

@@ -81,7 +81,6 @@ where
     explore_with(model, properties, fairness, &settings, &stepper)
 }
 
-/// The function that maps a state to its representative, and the representatives seen so far.
 type Symmetry<S> = (Representative<S>, Distinct<S>);
 
 struct ModelStepper<'a, M: Model> {

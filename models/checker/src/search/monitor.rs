@@ -94,7 +94,7 @@ impl<'a> Monitor<'a> {
         }
     }
 
-    /// Sets the elapsed time of `progress`, and reports it if a report is due.
+    /// Updates `progress.elapsed`, and reports the progress if a report is due.
     pub fn report(&mut self, progress: &mut Progress) {
         progress.elapsed = self.elapsed();
         self.enter(*progress, String::new());

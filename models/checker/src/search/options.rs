@@ -20,8 +20,8 @@ pub struct Options<'a> {
     pub interrupt: Option<&'a AtomicBool>,
     /// The width of a state's fingerprint.
     pub fingerprint_bits: FingerprintBits,
-    /// Stops the search after the first breadth-first level with an example or a counterexample of
-    /// the named property. A liveness property is decided only after the whole search.
+    /// Once the named property has an example or a counterexample, the search finishes its current
+    /// breadth-first level and stops. A liveness property is decided only after the whole search.
     pub stop_at: Option<&'a str>,
     /// Replaces the search by random walks, for a model that is too large. The
     /// [`check`](crate::check) module uses this option; [`explore`](crate::explore()) ignores it.

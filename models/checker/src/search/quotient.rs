@@ -189,8 +189,8 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Tests that equivalent states behave alike. `other` derives a second member of `class` from
-    /// the canonical form. These two states must agree on the state properties in `claims`.
+    /// Tests that equivalent states behave alike. `other` maps the canonical form to a second
+    /// member of `class`. Both members must agree on the state properties in `claims`.
     ///
     /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
     /// for the second member and for the representative that the search expands.
@@ -383,8 +383,8 @@ impl<M: Comparable> Model for Quotient<M> {
     /// Returns the model's own properties (at most 64), plus a check that the canonical form
     /// preserves them.
     ///
-    /// If the model has an `eventually` property, a second check rejects steps between distinct but
-    /// equivalent states while the goal is false. The quotient would hide a cycle of such steps.
+    /// If the model has an `eventually` property, a second check is added. While the goal is false,
+    /// no step may link two distinct but equivalent states. The quotient would hide their cycles.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

@@ -1,4 +1,4 @@
-//! Defines the extensible settings of a search.
+//! Defines the settings of a search.
 
 use std::fmt::{self, Debug};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -54,8 +54,7 @@ pub struct Settings<'a> {
     /// If true, an unexpected safety violation stops Quorate's search at the end of the current
     /// breadth-first level. The default is false.
     pub fails_fast: bool,
-    /// The seed of the first random walk. Each further walk takes the next number. The default
-    /// is 0.
+    /// The seed of the first random walk (default 0). Each further walk increments the seed.
     pub first_seed: u64,
     /// Receives the number of random walks that were taken. If a walk ends the simulation by
     /// finding a violation, that walk is the last to be counted.
@@ -71,7 +70,7 @@ pub struct Settings<'a> {
     pub decides_within_boundary: bool,
     /// The kind of search.
     pub search: Search,
-    /// Whether to say on standard error why subsumption does not apply.
+    /// If true, a fallback from subsumption to the full search is explained on standard error.
     pub(crate) explains_search: bool,
     /// The state limit. A search that exceeds it stops with `End::Memory`.
     pub(crate) states_max: usize,
@@ -119,7 +118,7 @@ impl<'a> Settings<'a> {
         self.phases = Some(Listener(to));
     }
 
-    /// Scales `limit` up in proportion to `memory_max`, if that exceeds its default of 8 GiB.
+    /// Multiplies `limit` by `memory_max` / 8 GiB (the default), but never lowers it.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8

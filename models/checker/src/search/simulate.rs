@@ -197,7 +197,7 @@ struct Simulation<'a, M: Model> {
     options: &'a Options<'a>,
     /// For each property, the witness walk with the lowest seed.
     shown: Vec<Shown<M>>,
-    /// The panic in the walk with the lowest seed.
+    /// Of the walks that panicked, the one with the lowest seed.
     caught: Mutex<Option<(u64, Caught<M>)>>,
     /// The seed of the next walk.
     next: AtomicU64,
@@ -520,8 +520,8 @@ where
         is_shown.then_some(run)
     }
 
-    /// Replays the enabled actions until `is_last` accepts a step. Returns the run, and whether a
-    /// step was accepted.
+    /// Replays `actions`, and skips those that are disabled. Stops after the first step that
+    /// satisfies `is_last`. Returns the run, and `true` if there was such a step.
     fn replay(
         &self,
         initial: &M::State,
@@ -701,8 +701,8 @@ mod tests {
         };
         let walked = simulate(&model, &properties, walks, &Options::default());
         assert_eq!(walked.progress.generated, 1008);
-        // A verdict holds only if its witness can be replayed, so this also tests the witnesses
-        // that the walk found after backtracking.
+        // `holds` requires a witness that can be replayed. This assertion therefore also checks
+        // that the walk records its path correctly after backtracking.
         assert!(walked.verdicts.iter().all(Verdict::holds));
     }
 

@@ -124,8 +124,8 @@ where
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),
     };
-    // Set `is_stopped` only after `discoveries()`. It stops the workers by disabling all actions,
-    // but Stateright needs the actions to rebuild the paths.
+    // `is_stopped` stops the workers by disabling all actions. Set it only now, because
+    // `discoveries()` needs the actions to rebuild the paths.
     (checker.model().is_stopped).store(true, Ordering::Relaxed);
     let over_states = properties.iter().filter(|property| {
         matches!(

@@ -14,7 +14,7 @@ use super::graph::{Class, Classes, KnownClasses, UNFAIR};
 pub use super::monitor::Monitor;
 use crate::properties::{Fairness, Property};
 
-/// The fairness class of an action: an assumption's index, and a class number within it.
+/// An action's fairness class: `(index of the fairness assumption, class within the assumption)`.
 pub type ClassName = (usize, u64);
 
 /// Generates a model's successor states. Each thread of a search has its own stepper.
@@ -50,15 +50,15 @@ pub trait Stepper<M: Model>: Send {
     /// search calls this at the start of each breadth-first level. The set only ever shrinks.
     fn look_for(&mut self, properties: &[usize]);
 
-    /// Stores `state` temporarily as a candidate, and returns an index to pass to `keep`.
+    /// Holds `state` until the next `clear`. Returns the `candidate` index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Tests `state` against each set of states in `planes`, and appends the indexes of the
-    /// matching sets to `containing`. `planes` is the same in every call.
+    /// Appends `i` to `containing` if the set `planes[i]` contains `state`. Every call receives the
+    /// same `planes`.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
-    /// Whether the liveness check needs the steps from a state. This may return `false` only if no
-    /// liveness property is triggered in that state or in any state that leads to it.
+    /// Whether to store a state's outgoing steps for the liveness check. Must return `true` if a
+    /// liveness property is triggered in the state, or earlier on any path to the state.
     fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
         true
     }
@@ -76,7 +76,7 @@ pub trait Stepper<M: Model>: Send {
         witnessed: &mut Vec<usize>,
     );
 
-    /// Drops the candidates: the generated states that the stepper holds temporarily.
+    /// Drops the temporary states that `propose` and `expand` have stored.
     fn clear(&mut self);
 }
 
@@ -113,12 +113,12 @@ impl Plane {
     }
 }
 
-/// Whether a state violates an *always* property, or satisfies a *sometimes* property.
+/// True if `state` violates an *always* property or if it satisfies a *sometimes* property.
 pub fn is_witness<M: Model>(property: &Property<M>, model: &M, state: &M::State) -> bool {
     property.condition.is_shown_by(model, state)
 }
 
-/// Whether a step violates an *every step* property, or satisfies a *some step* property.
+/// True if the step violates an *every step* property or if it satisfies a *some step* property.
 pub fn is_witness_step<M: Model>(
     property: &Property<M>,
     model: &M,
@@ -140,7 +140,7 @@ pub fn class_of<M: Model>(
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Successor {
     pub fingerprint: Fingerprint,
-    /// The stepper's index for the next state, or `None` if that state is outside the boundary.
+    /// The stepper's index for the next state. `None` if that state fails `within_boundary`.
     pub candidate: Option<u32>,
     pub class: Class,
     /// The position of this step's action among the parent state's actions, counted from 1.
@@ -155,9 +155,9 @@ pub struct Successors<'a> {
     classes: Option<&'a Classes>,
     known_classes: KnownClasses,
     pub(crate) list: Vec<Successor>,
-    /// `(property index, next state)` for each outgoing step that is an example or counterexample.
+    /// The steps that are examples or counterexamples, as `(property index, next state)`.
     pub(crate) witnessed: Vec<(usize, Fingerprint)>,
-    /// How many of the current state's actions have begun. Identifies the action that panicked.
+    /// Counts the actions tried in the current state, so that a panic can be traced to its action.
     pub(crate) begun: u32,
     pub(crate) generated: usize,
 }

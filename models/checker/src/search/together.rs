@@ -1,12 +1,12 @@
-//! Searches for one run in which several features all occur.
+//! Searches for a single run that uses all of the given protocol features.
 //!
 //! A model's state does not record which features a run has used, because that would enlarge the
 //! exhaustive search. This search therefore pairs each state with the set of features and faults
 //! seen so far. A `Sign` detects each of them.
 //!
 //! The search follows seeded random paths, and prefers to continue from the states with the largest
-//! sets. Each path postpones a random subset of the features and faults, because an early fault can
-//! use up a bound that a feature needs.
+//! sets. Each path postpones a random subset of the features and faults. Otherwise an early fault
+//! could exhaust a model bound, such as the number of terms, before a feature is used.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::Hash;
@@ -23,9 +23,9 @@ use super::fingerprint::fingerprint;
 pub enum Sign {
     /// The description of the step contains this text.
     Text(&'static str),
-    /// The model's own detector for this feature or fault accepts the step.
+    /// The model reports that the step uses the feature or fault with this name.
     Named(&'static str),
-    /// The predicate with this name accepts the step's action and events.
+    /// The named predicate is true of the step's action and events.
     Predicate(&'static str),
 }
 
@@ -40,8 +40,8 @@ impl Sign {
 /// Maps a step to a bit mask of the `Sign`s that it matches, or to `None` to skip the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
-/// Whether some run matches all `count` signs, or `None` if still undecided after `states_max`
-/// states. `shown` returns a bit mask of the `Sign`s that one step matches.
+/// Whether a single run uses all `count` features and faults. `shown` returns those that one step
+/// uses, as a bit mask. The result is `None` if the search gives up after `states_max` states.
 pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     model: &M,
     count: usize,

@@ -284,7 +284,7 @@ impl<F: Stored> Shard<F> {
     }
 }
 
-/// The result of a visit.
+/// The result of inserting a state with `Visitor::visit`.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
     /// The state's number, which is provisional if the state is new on the current level.
@@ -507,7 +507,7 @@ impl<F: Stored> TableVisitor<'_, F> {
         if let Some(shards) = &self.shards {
             let shard = &shards[shard_of(fingerprint)];
             let place = shard.place(fingerprint);
-            // At this load factor, a probe sequence often spans three cache lines.
+            // Near `LOAD_MAX`, a probe sequence often spans three cache lines.
             for line in 0..3 {
                 prefetch_index(&shard.entries, place + line * 64 / size_of::<Entry<F>>());
             }

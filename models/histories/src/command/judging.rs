@@ -179,8 +179,8 @@ impl Judging {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);
-            // Skip the search if earlier verdicts imply this one. Register-only models are always
-            // checked, because only the check reveals whether they apply to this history.
+            // Skip the search if earlier verdicts imply this one. Never skip a model that is
+            // defined only for registers, because its search also tests whether the model applies.
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {

@@ -15,7 +15,7 @@ use crate::text::{counted, escaped, escaped_json};
 /// The interval at which the limits are checked.
 const POLL: Duration = Duration::from_millis(20);
 
-/// A progress line is printed after `max(SILENCE, elapsed / 4)` without output.
+/// A progress line is printed if there has been no output for `max(SILENCE, elapsed / 4)`.
 const SILENCE: Duration = Duration::from_secs(3);
 
 /// The worker's stack is as large as a typical main thread's, because some searches are recursive.

@@ -74,7 +74,7 @@ impl Columns {
         Ok(step)
     }
 
-    /// Fails if no log entry has followed the preamble.
+    /// Fails if the file has ended before its first log entry.
     pub fn finish(&self) -> Result<(), FileError> {
         match self {
             Self::Preamble { first_line, .. } => Err(FileError::at(

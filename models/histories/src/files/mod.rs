@@ -108,8 +108,8 @@ pub(crate) struct Description {
     pub format: String,
     /// Whether the parser has seen any event, even one from Jepsen's nemesis (fault injector).
     pub has_events: bool,
-    /// The line number of the last event, if a Jepsen `history.txt` or log ends without a newline.
-    /// That event may be truncated.
+    /// Set if a Jepsen `history.txt` or log lacks its final newline. Holds the line number of the
+    /// last event, which may be truncated.
     pub unterminated_line: Option<u32>,
 }
 

@@ -23,7 +23,7 @@ pub(super) enum Step {
 
 pub(super) type Parsed = Result<Step, Problem>;
 
-/// Returns the offset of the first line ending at or after `from`.
+/// Returns the offset in `text` of the next CR or LF, searching from offset `from`.
 pub(super) fn line_end(text: &str, from: usize, is_last: bool) -> Result<usize, Problem> {
     let is_end = |byte: &u8| matches!(byte, b'\n' | b'\r');
     match text.as_bytes()[from..].iter().position(is_end) {

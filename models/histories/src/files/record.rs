@@ -42,7 +42,7 @@ pub(crate) struct Record {
     /// Whether the event has Jepsen's mark `:final? true`.
     pub is_final: bool,
     pub is_json: bool,
-    /// Whether this event invokes a read whose key appears only in the completion.
+    /// True for the invocation of a read if only its completion event names the key.
     pub lacks_key: bool,
 }
 
@@ -144,7 +144,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Returns `field` without a leading colon, which some converters from EDN to JSON keep.
+/// Strips a leading colon from `field`. Some EDN-to-JSON converters leave one on keywords.
 fn word<'a>(field: &'a Option<Cow<'_, str>>, name: &str) -> Result<&'a str, String> {
     match field {
         Some(word) => Ok(word.strip_prefix(':').unwrap_or(word)),
@@ -154,7 +154,7 @@ fn word<'a>(field: &'a Option<Cow<'_, str>>, name: &str) -> Result<&'a str, Stri
     }
 }
 
-/// Parses a timestamp into its integer part and its fractional part, in billionths.
+/// Parses a timestamp into `(integer part, billionths)`.
 fn time(datum: &Datum) -> Result<Option<(u64, u32)>, String> {
     let time = match datum {
         // Jepsen writes -1 for a missing time.

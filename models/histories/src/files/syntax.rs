@@ -17,8 +17,8 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    /// Detects the format, or returns `None` if more text is needed. `text` is the start of the
-    /// file without leading white space, and `line` is its line number.
+    /// Detects the format, or returns `None` if more text is needed. `text` begins at the file's
+    /// first non-blank character, which is on line `line`.
     pub fn detect(text: &str, is_last: bool, line: u64) -> Option<Self> {
         let mut marks = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
         let is_json = match [marks.next(), marks.next(), marks.next()] {

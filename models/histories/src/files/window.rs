@@ -106,8 +106,8 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// Reads more input. An incomplete event is reparsed from its start after each call. For a long
-    /// event the buffer therefore doubles, which keeps the total parsing time linear.
+    /// Reads more input. The caller then reparses an incomplete event from its start. To keep the
+    /// total parsing time linear, each call doubles the buffer if the event is long.
     pub fn grow(&mut self) -> Result<(), FileError> {
         self.buffer.drain(..self.parsed);
         self.parsed = 0;

@@ -36,7 +36,7 @@ pub(super) struct Clock {
 pub(super) struct Order {
     /// Maps an event's index in the file to its position in real time. `None` is the identity map.
     pub moments: Option<Vec<Moment>>,
-    /// Whether `moments` holds times in nanoseconds, rather than ranks.
+    /// True if `moments` holds times in nanoseconds, and false if it holds sequence numbers.
     pub has_times: bool,
     pub is_reordered: bool,
     /// True if the events were sorted by time instead of kept in file order. The sort breaks ties

@@ -79,7 +79,7 @@ pub(super) enum Keys {
         /// Whether every written or added value was a pair. `None` until a write or an add occurs.
         writes_pairs: Option<bool>,
     },
-    /// Pairs are ordinary values, because a set read returned a plain list instead of
+    /// Pairs are ordinary values, because reading a set returned a plain list instead of
     /// `[key elements]`. The field is the line number of that read.
     Contradicted(u32),
 }
@@ -236,7 +236,7 @@ impl Keys {
     }
 }
 
-/// Infers the object type from the first operation that only one type supports. Both sets and
+/// Infers the object type from the first operation that is specific to one type. Both sets and
 /// counters support `add`, so the result of a read decides between them.
 pub(super) fn object(
     records: &mut Records<'_>,

@@ -19,7 +19,7 @@ use crate::datum::{Data, Datum, DatumId};
 use crate::files::edn;
 use crate::notation::Notation;
 
-/// Per-register initial values, by interned key. They override the specification's shared value.
+/// Maps a register's key to its initial value, which overrides the specification's default.
 pub(super) type OwnValues = BTreeMap<DatumId, DatumId>;
 
 /// The maximum number of alternative initial values to try. Each costs another search.
@@ -189,8 +189,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Guesses each register's initial value: the first value read that no write explains. If
-    /// writes explain all reads of a register, the guess is the first value read from it.
+    /// Guesses each register's initial value from its reads. Uses the first read whose value no
+    /// write explains. If there is no such read, uses the register's first read.
     fn alternatives(
         &self,
         operations: &[Call<Self>],
@@ -268,8 +268,8 @@ impl Initial for Counter {
             Some(CounterResponse::Value(value)) => Some((call, value)),
             _ => None,
         });
-        // Estimate the initial value by subtracting the adds that a read has seen. Try both
-        // extremes: only the adds that preceded the read, and all concurrent adds as well.
+        // Estimate the initial value as a read's result minus the increments that it includes. Try
+        // both extremes: the read includes none of the concurrent increments, or all of them.
         let observed = reads.take(ALTERNATIVES_MAX).flat_map(|(read, value)| {
             let without = |is_seen: &dyn Fn(&Call<Self>) -> bool| {
                 let mut seen = operations

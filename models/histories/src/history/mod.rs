@@ -107,7 +107,7 @@ pub struct Judgement {
     pub finding: Finding,
 }
 
-/// The result of a judgement.
+/// The result of checking a history against a consistency model.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Finding {
     /// The history satisfies the model.
@@ -183,7 +183,7 @@ pub(crate) struct Assumptions {
     pub reordered: bool,
     /// Further facts that affect the meaning of the verdict.
     pub notes: Vec<String>,
-    /// Whether the file has any event, including faults injected by Jepsen's nemesis.
+    /// Whether the file has any event. A fault injected by Jepsen's nemesis counts as an event.
     #[serde(skip)]
     pub has_events: bool,
     #[serde(skip)]

@@ -70,7 +70,7 @@ struct Pending {
     lacks_key: bool,
 }
 
-/// The part of pairing that does not depend on the type of object.
+/// Matches each session's invocations with their completions, for any type of object.
 #[derive(Default)]
 struct Sessions {
     names: Names,

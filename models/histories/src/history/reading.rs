@@ -22,7 +22,7 @@ const BLOCKS_MAX: usize = 4;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     pub reading: Reading,
-    /// Whether a two-element value is never interpreted as `[key value]` (`--no-keys`).
+    /// Disables the interpretation of two-element values as `[key value]` (`--no-keys`).
     pub has_no_keys: bool,
     pub ignores_times: bool,
     pub ignores_nil_reads: bool,
@@ -92,7 +92,7 @@ impl Options {
                 loop {
                     let mut block = Vec::with_capacity(BLOCK);
                     block.extend(parser.by_ref().take(BLOCK));
-                    // Stop at the end of the file, or once an error has dropped the receiver.
+                    // Stop at the end of the file, or if the receiving thread has failed.
                     if block.is_empty() || sender.send(block).is_err() {
                         return Ok(parser.description());
                     }

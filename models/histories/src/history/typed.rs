@@ -173,7 +173,6 @@ impl<S: Initial> Typed<S> {
         (*key != Datum::Nil).then(|| key.to_string())
     }
 
-    /// Returns the judgement and, for a violation, the operations involved.
     fn judgement(
         &self,
         part: &Part<'_, S>,

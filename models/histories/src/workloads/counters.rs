@@ -10,7 +10,7 @@ use crate::datum::Data;
 /// An inclusive range of counter values. `i128` keeps sums of 64-bit amounts from overflowing.
 type Range = (i128, i128);
 
-/// The maximum number of ranges of possible sums. Beyond it, they are merged into one wide range.
+/// The most ranges that `possible_sums` keeps. If there are more, it merges them all into one.
 const RANGES_MAX: usize = 256;
 
 /// Prefix sums of the adds, sorted by time. Negative and positive amounts are summed separately.
@@ -48,8 +48,8 @@ fn result(call: &Call<Counter>) -> Option<i128> {
     }
 }
 
-/// The values that the counter may have. Every add acknowledged before `moment` is included, and
-/// each other add may or may not be.
+/// The counter's possible values. An `add` acknowledged before `moment` always counts. Any other
+/// `add` may or may not count.
 fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) -> Vec<Range> {
     let mut certain = initial;
     let mut ranges = vec![(0, 0)];

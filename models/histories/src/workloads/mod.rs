@@ -57,7 +57,7 @@ pub(crate) struct Summary {
     /// How many items of each kind were checked, such as `("read", 12)`. The noun is singular.
     pub counts: Vec<(&'static str, usize)>,
     pub anomalies: Vec<Anomaly>,
-    /// Why the check was inconclusive, if it was. A violation takes precedence.
+    /// Why the check was inconclusive, if it was. Any violation found still fails the check.
     pub undecided: Option<&'static str>,
     /// Whether the check passed only because there was nothing to check.
     pub is_vacuous: bool,

@@ -16,8 +16,7 @@ struct Element {
     /// The earliest moment at which the element was known to be in the set, because an add was
     /// acknowledged or a read returned it.
     known: Option<Moment>,
-    /// The latest streak of consecutive reads that returned the element, as a half-open range of
-    /// read numbers.
+    /// The last streak of consecutive reads that returned the element, as indexes `start..end`.
     run: (usize, usize),
     in_final_reads: usize,
 }
@@ -47,8 +46,8 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element missing from the last read counts as lost. If the same process later
-        // tried to read again, the last successful read may just be stale.
+        // Whether an element counts as lost if the last successful read omits it. That read may
+        // just be stale if its process later attempted another read.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

@@ -20,8 +20,8 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The highest slot such that all votes from `commit + 1` up to it have the same ballot. Returns
-/// `commit` if the log has no later votes.
+/// The last of the consecutive slots, starting at `commit + 1`, whose votes share one ballot.
+/// Returns `commit` if the log ends there.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
@@ -37,7 +37,7 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
     })
 }
 
-/// The information that `server`'s promise has given the candidate, up to and including `step`. The
+/// Computes how much of `server`'s promise the candidate has received by the end of `step`. The
 /// candidate must not record more than this.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));

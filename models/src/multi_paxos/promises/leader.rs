@@ -9,8 +9,8 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// What `server` has acknowledged to the leader after `step`: the last slot stored in this ballot,
-/// and the last heartbeat round (which confirms reads).
+/// Returns the leader's knowledge of `server` after `step`: the highest slot that `server` has
+/// stored in this ballot, and the last heartbeat round that it has acknowledged (for reads).
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -80,8 +80,8 @@ pub(super) fn tracks_reports(step: &Step<'_>) -> bool {
         && own.heard.iter().all(was_heard)
 }
 
-/// Whether a follower's send window is in order. The following sequence must strictly increase:
-/// `matched`, then the last slot of each message in flight, then `next`.
+/// True if the leader's send window for a follower is consistent. This sequence must strictly
+/// increase: `matched`, then the last slot of each message in flight, then `next`.
 fn has_ordered_window(progress: &Progress<Register>, last: Slot) -> bool {
     let in_flight = match &progress.sending {
         Sending::Pipeline { in_flight } => Some(in_flight),

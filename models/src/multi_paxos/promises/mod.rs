@@ -152,7 +152,7 @@ fn is_quorum(servers: u16, has: impl Fn(ProcessId) -> bool) -> bool {
     2 * (0..servers).filter(|id| has(ProcessId(*id))).count() > usize::from(servers)
 }
 
-/// The votes in a message, numbered from the slot that follows `after`.
+/// Converts `entries` to votes. The first entry is for slot `after + 1`.
 fn indexed(after: Slot, entries: &Entries<u8>) -> impl Iterator<Item = Vote<'_>> {
     let all = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
     (after + 1..)
@@ -173,7 +173,8 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// Returns the slot after which to compare `span` with the log. A matching snapshot is skipped.
+/// The comparison of `span` with the log starts after the returned slot. If the snapshot matches
+/// `span`, the compacted slots are skipped.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -75,9 +75,9 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// Checks that servers use a `Span` (a slot range and its ballot) to avoid sending snapshots. An
-/// acceptor must not send its snapshot if the candidate's `held` span matches it. A new leader
-/// whose snapshot covers all chosen slots must have a matching span to offer its followers.
+/// Checks that servers avoid needless snapshot transfers. A `Span` is a slot range with its ballot.
+/// An acceptor must not send a snapshot that matches the candidate's `held` span. If a new leader's
+/// snapshot covers all chosen slots, the leader's `inherited` span must match that snapshot.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

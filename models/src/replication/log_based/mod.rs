@@ -66,9 +66,9 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A forwarded write can be discarded once its sender has stopped waiting, because the sender
-    /// has then applied the committed write. A crash also ends the wait, so this reasoning is used
-    /// only under [`BY_COPIES`], the rule for models without crashes.
+    /// A forwarded write is obsolete once it is no longer pending at its sender, because it has
+    /// then been committed and applied. A crash also clears pending writes, so this holds only
+    /// under [`BY_COPIES`], the rule for models without crashes.
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -138,7 +138,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     }
 }
 
-/// Tells the term-renumbering reduction how to reach the Raft server inside each process.
+/// Gives access to each process's Raft server, so that the checker can renumber its terms.
 struct Replicas;
 
 impl HaveTerms<AnyLogBased> for Replicas {

@@ -1,4 +1,4 @@
-//! Mutants of log-based registers, each with its violated guarantee and an instance that shows it.
+//! Log-based register mutants. Each names the property that it violates, and the instance to check.
 
 use quorate::raft::Durable;
 use quorate::replication::log_based::{Rules, Timer};

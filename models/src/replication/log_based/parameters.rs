@@ -1,4 +1,4 @@
-//! The parameters and named instances of the model of registers replicated through a Raft log.
+//! Parameters and named instances for registers that are replicated through a Raft log.
 
 use clap::{Args, ValueEnum};
 use quorate::replication::log_based::{Configuration, LogBased, Reads, Rules};

@@ -89,8 +89,8 @@ where
     }
 }
 
-/// Whether `me`, in the state `process`, knows that `other` has received the first `number` updates
-/// from `me`. Volatile state is consulted only if `rule` is `BY_COPIES`, which assumes no crashes.
+/// True if `me` knows that its first `number` updates have reached `other`. `process` is the state
+/// of `me`. Its volatile part is read only under the rule `BY_COPIES`, which assumes no crashes.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

@@ -1,4 +1,4 @@
-//! Operation-based CRDT mutants, each with its violated guarantee and an instance that shows it.
+//! Operation-based CRDT mutants. Each names the property it violates, and the instance to check.
 
 use quorate::replication::VectorClock;
 use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, Rules, Timer};
@@ -6,8 +6,8 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// The replicated-set protocol, for which the mutants are declared. A mutant that overrides a
-/// `Rules` method also works with other CRDTs. Bugs in effects, recovery or timers need sets.
+/// The OR-set protocol that the mutants modify. A mutant that overrides a `Rules` method also
+/// applies to other CRDTs. One that alters effects, recovery or timers applies only to this type.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

@@ -130,7 +130,7 @@ fn knows(primary: Knowledge<'_, AnyPrimaryBackup>, backup: ProcessId, number: u6
     }
 }
 
-/// Whether the primary would ignore this write, because it is already applied or is too old.
+/// True if the primary has already applied the write `ticket`, or would ignore it as too old.
 fn has_applied(primary: &Durable<Key, Value>, origin: ProcessId, ticket: Ticket) -> bool {
     let applied = primary.applied.get(&origin);
     applied.is_some_and(|applied| applied.oldest > ticket || applied.outcomes.contains_key(&ticket))

@@ -1,4 +1,4 @@
-//! Primary–backup mutants, each with its violated guarantee and an instance that shows it.
+//! Primary–backup mutants. Each names the property that it violates, and the instance to check.
 
 use quorate::replication::Ticket;
 use quorate::replication::primary_backup::{Durable, Record, Rules, Timer};

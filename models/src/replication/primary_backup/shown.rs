@@ -8,7 +8,7 @@ use quorate_checker::words::words;
 
 use crate::replication::{Key, Value};
 
-/// The facts that the Explorer shows for a running process.
+/// The labelled values that the Explorer shows for a running process.
 pub fn facts(protocol: &impl Protocol, state: &State<Key, Value>) -> Vec<Fact> {
     match state {
         State::Primary(primary) => {

@@ -1,4 +1,4 @@
-//! Mutants of quorum registers. Each names the property that it violates, and in which instance.
+//! Mutants of quorum registers. Each names a property and a model instance that expose its bug.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replication::Ticket;

@@ -92,8 +92,8 @@ where
     }
 }
 
-/// The part of a process's state that cannot be lost, which is normally its disk. The rule
-/// `BY_COPIES` assumes no crashes, so it uses the volatile state instead.
+/// The process state that decides whether a message is obsolete. It must survive crashes, so it
+/// comes from the disk. The rule `BY_COPIES` assumes no crashes, and reads the volatile state.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
     /// The peers that may lack this process's current copy. `None` means all, as after a crash.

@@ -1,4 +1,4 @@
-//! Mutants of state-based CRDTs, each with its violated guarantee and an instance that shows it.
+//! State-based CRDT mutants. Each names the property that it violates, and the instance to check.
 
 use quorate::replication::Durable;
 use quorate::replication::Tag;
@@ -8,8 +8,8 @@ use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 use crate::reduction::SPENT;
 
-/// The CRDT on which the mutants are declared. Mutants that override `Rules` also apply to the
-/// other CRDTs. Mutants of effects, recovery or timers apply only to sets.
+/// The OR-set protocol that the mutants modify. A mutant that overrides a `Rules` method also
+/// applies to other CRDTs. One that alters effects, recovery or timers applies only to this type.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the state-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

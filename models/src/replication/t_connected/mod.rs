@@ -1,5 +1,5 @@
-//! Models registers in which a central process orders the writes. If it does not respond in time,
-//! the other processes answer from their own copies.
+//! Models T-connected registers, in which a central process orders the writes. If that process does
+//! not respond in time, the others answer from their own copies.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,12 @@ mod shown;
 
 /// The type that selects this protocol on the command line.
 pub mod entry {
-    /// T-connected registers.
+    /// Registers whose writes are ordered centrally. After a timeout, a process answers locally.
     #[derive(Clone, Copy, Debug)]
     pub struct TConnected;
 }
 
-/// T-connected registers with replaceable rules.
+/// The register protocol, whose `Rules` a mutant can override.
 pub type Registers = TConnected<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyTConnected = Mutated<Registers>;
@@ -103,8 +103,8 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// True if the central process has `process`'s acknowledgement of a version of `key`, or if it has
-/// a later version. `includes` is the vector clock of the version in question.
+/// The vector clock `includes` identifies a version of `key`. True if `centre` has a newer version,
+/// or if `centre` knows that `process` has acknowledged this one.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

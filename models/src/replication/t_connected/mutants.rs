@@ -1,4 +1,4 @@
-//! T-connected register mutants, each with its violated guarantee and an instance that shows it.
+//! Mutants of t-connected registers. Each must violate a given guarantee in a given instance.
 
 use quorate::replication::t_connected::{Rules, Timer};
 use quorate::replication::{Durable, VectorClock};

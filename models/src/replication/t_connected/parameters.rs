@@ -26,7 +26,6 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// The default has a central process and two other processes.
     fn default() -> Self {
         Self {
             processes: const { NonZeroU16::new(3).expect("it is 3") },

@@ -1,4 +1,4 @@
-//! Shows a process's copies, pending requests and possibly stale replicas in the Explorer.
+//! Shows a process in the Explorer: its copies, its pending requests, and the peers that may lag.
 
 use quorate::protocol::Protocol;
 use quorate::replication::t_connected::State;

@@ -32,7 +32,7 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// These constants index the rules for discarding obsolete messages. `spent` gets them unconverted.
+// Rule indices are passed unchanged to `spent` (which finds obsolete messages), so they must match.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
@@ -82,8 +82,8 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 
-    /// Returns the round of the next ballot, which the model bounds like a Raft term. Each proposer
-    /// has one ballot per round.
+    /// Returns the round of the ballot that `timer` would start. Each proposer has one ballot per
+    /// round. The model bounds these rounds as it bounds Raft's terms.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {

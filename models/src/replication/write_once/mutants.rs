@@ -1,4 +1,4 @@
-//! Mutants of write-once registers, each with its violated guarantee and an instance that shows it.
+//! Mutants of write-once registers. Each must violate a given guarantee in a given instance.
 //! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos::Rules;

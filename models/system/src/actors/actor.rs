@@ -1,8 +1,8 @@
 //! Wraps any protocol as a `stateright::actor::Actor`.
 //!
-//! These actors need only a plain `ActorModel`, in which a step handles one event, saves and sends
-//! atomically. Use them in models without crashes, because a crash erases an actor's outputs and
-//! restores its used-up requests. [`ActorSystem`](crate::ActorSystem) has neither problem.
+//! These actors run in a plain `ActorModel`, where one atomic step handles an event, writes to disk
+//! and sends messages. Use them only without crashes, because a crash erases an actor's outputs and
+//! resets its request counts. [`ActorSystem`](crate::ActorSystem) has neither problem.
 //!
 //! Each application request is modelled as a timer. Outputs are collected in the actor's state.
 

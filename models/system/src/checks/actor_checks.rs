@@ -21,9 +21,8 @@ use crate::reductions::reduction::{KIND, SPENT};
 
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
-/// Runs checks in the `ActorModel` framework. Stateright's searches and the Explorers execute the
-/// `ActorModel` directly. Quorate's search uses its own table-driven engine, and verifies that the
-/// `ActorModel` takes the same steps.
+/// Runs checks on an `ActorModel`. Stateright's searches and both Explorers execute it directly.
+/// Quorate's search runs the `System` instead, and verifies that both models take the same steps.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -107,8 +106,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Report the unconfirmed violation as undecided (`None`). Random walks count undecided
-            // as a pass, so they still report the violation.
+            // Downgrade the unconfirmed violation to undecided (`None`). With random walks, keep
+            // the violation, because undecided would count as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

@@ -236,8 +236,8 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers detect the partition. Links are bounded because blocked messages would pile
-    // up forever. Links within one side never fill, because timers wait for all deliveries.
+    // Accurate timers let the processes detect the partition. `link_max` stops blocked messages
+    // from piling up. Unblocked links never fill, because timers wait for all deliveries.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -304,7 +304,7 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
 struct Siege<'a> {
     /// The model. Its first property checks linearizability, and the others check availability.
     subject: &'a dyn Subject,
-    /// The first state of the runs in which nothing is written.
+    /// The initial state of the comparison run, which omits the write.
     without: ids::state::State,
     /// Returns the status of the read, given the id of an interned `Asked`.
     read: &'a dyn Fn(Id) -> Progress,

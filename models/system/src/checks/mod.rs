@@ -1,4 +1,4 @@
-//! Searches systems, and connects those searches to the command line.
+//! Model-checks a `System`, and makes these checks available on the command line.
 
 mod actor_checks;
 pub mod adversary;

@@ -1,4 +1,4 @@
-//! Checks a protocol with a list of requests and some properties.
+//! Checks a protocol's properties under a fixed list of client requests.
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -47,7 +47,7 @@ struct Added {
 /// far as the environment allows it, they also assume that timers fire, writes complete, processes
 /// recover, partitions heal and the system stabilises. Faults never have to happen.
 ///
-/// These assumptions are weak, except that timers which wait for quiescence are strongly fair.
+/// Timers that wait for quiescence are strongly fair. All other assumptions use weak fairness.
 #[derive(Clone, Debug)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ProtocolCheck<P: Protocol + 'static> {
@@ -55,7 +55,7 @@ pub struct ProtocolCheck<P: Protocol + 'static> {
     script: Script<P>,
     environment: Environment,
     properties: Vec<Property<Model<P>>>,
-    /// The user's assumptions, in addition to the defaults.
+    /// The fairness assumptions that the user has added to the defaults.
     fairness: Vec<Fairness<Model<P>>>,
     settling: Option<Settling<P>>,
 }

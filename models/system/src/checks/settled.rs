@@ -1,5 +1,5 @@
-//! Converts the results of the liveness search under partial synchrony to verdicts, and validates
-//! each counterexample.
+//! Turns the results of the partial-synchrony liveness search into verdicts, and validates each
+//! counterexample.
 
 use quorate_checker::quotient::{Quotient, SAME_STEPS};
 use quorate_checker::report::PropertyReport;
@@ -23,7 +23,7 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// On seeing this reason, `run_merging` repeats the check without over-approximating.
+/// If a verdict has this reason, `run_merging` repeats the check with `Mode::Exact`.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
@@ -39,7 +39,7 @@ pub(super) struct Notes {
     endless: Option<PropertyReport>,
     /// The indexes of the invariants that were checked after stabilisation.
     pub evaluated: Vec<usize>,
-    /// Whether invariants on pairs of processes were fully checked only in quiescent states.
+    /// Whether `Reads::EachPair` invariants may have been skipped while messages were in flight.
     pub skips_pairs: bool,
 }
 
@@ -53,8 +53,8 @@ pub(super) fn add_verdicts<'a>(
 ) -> Notes {
     let (subject, mut notes) = (model.model.0, Notes::default());
     let tables = subject.system().tables;
-    // Validate runs without symmetry, because fairness classes and leads-to goals refer to specific
-    // processes.
+    // Turn symmetry reduction off to validate runs, because fairness assumptions and leads-to goals
+    // refer to specific processes.
     let unreduced = &Quotient::new(model.model, |_, state| state.clone());
     (notes.evaluated, notes.skips_pairs) = (liveness.evaluated.clone(), liveness.skips_pairs());
     for (&index, run) in &liveness.violations {
@@ -153,7 +153,7 @@ pub(super) fn add_verdicts<'a>(
     notes
 }
 
-/// Adds a caveat to each passing invariant that was not checked in all states after stabilisation.
+/// Adds a caveat to each passing invariant whose check skipped some post-stabilisation states.
 pub(super) fn note_coverage(
     subject: &dyn Subject,
     evaluated: &[usize],

@@ -20,8 +20,8 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties with an unconfirmed violation. A state built by `Mode::Merging` violates
-    /// them, but that state may be unreachable, and the search stopped early.
+    /// The properties with an unconfirmed violation. The search stopped early, and found the
+    /// violation in a merged state (`Mode::Merging`), which may be unreachable.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
@@ -126,7 +126,6 @@ pub(super) fn explore<'a>(
     Ok((exploration, notes))
 }
 
-/// The first steps of a run that leads to the stored state `number`.
 fn beginning(model: &IdModel<'_>, subsumed: &Subsumed<'_>, number: Number) -> Option<IdRun> {
     let (initial, _, mut actions) = replay::way(model.model.0, &subsumed.kept, number)?;
     actions.truncate(Growth::STEPS_MAX);
@@ -150,9 +149,9 @@ fn confirmed(
     })
 }
 
-/// Returns `Declined` if a search without subsumption is still needed. There are two cases. First,
-/// no step changes a process, so the properties may hold vacuously. Second, a property that may
-/// read the whole state is still undecided, and no other property has failed the check.
+/// Returns `Declined` to request a search without subsumption. It does so if no step changes a
+/// process, because the properties may then hold vacuously. It also does so if a property that may
+/// read the whole state is undecided, unless another property has already failed the check.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -230,8 +229,8 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Searches without subsumption. Skips liveness if partial synchrony (`tables.settles`) is combined
-/// with a state reduction such as symmetry, because checking it here would be unsound.
+/// Searches without subsumption. Skips liveness if the model has both partial synchrony
+/// (`tables.settles`) and a reduction such as symmetry, because the result would be unsound.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

@@ -1,4 +1,4 @@
-//! Runs command-line checks, mutants and the Explorer on a system, with states stored as ids.
+//! Connects a system to the command line and the Explorer. States are stored as interned ids.
 
 use std::cell::{Cell, OnceCell};
 use std::fmt::Debug;
@@ -35,8 +35,8 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// Stops the model from discarding obsolete messages, and adds the property that they have no
-    /// effect. If `is_only` is set, all other properties are removed.
+    /// Keeps obsolete messages in flight, and adds a property to check that they have no effect. If
+    /// `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
     /// See [`Settings::properties`].
@@ -110,8 +110,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // If a mutant should violate liveness and symmetry reduction is on, force a subsumption search
-    // (`Mode::Exact`). The full search would skip liveness, and miss the bug.
+    // Under symmetry reduction, only the subsumption search (`Mode::Exact`) checks liveness. Force
+    // that search if a mutant is expected to violate a liveness property.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -136,8 +136,8 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` checks the reductions against all cached steps, and steps after
-            // stabilisation would mislead it. So call it first, after a search without such steps.
+            // `inspect` tests the reductions on all cached steps, which must not include any
+            // post-stabilisation step. So run it first, on a search that never stabilises.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -218,8 +218,8 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// Chooses the kind of subsumption search, if any. A mutant (`request.target`) never uses
-/// `Merging`, because that mode cannot confirm a violation.
+/// Chooses the kind of subsumption search, if any. `Merging` cannot confirm a violation, so it is
+/// never used if the request expects one (`request.target`).
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -229,7 +229,6 @@ fn mode(request: &Request<'_>) -> Option<Mode> {
 }
 
 impl SystemModel {
-    /// The model with the properties that the settings select.
     fn selected(&self, settings: &Settings<'_>) -> Box<dyn Built> {
         let mut built = (self.0)();
         built.select(settings.properties);
@@ -289,7 +288,7 @@ impl SystemModel {
         report
     }
 
-    /// Checks the selected properties, and then the reductions.
+    /// Checks the selected properties, and then the soundness of the state-space reductions.
     fn run_instance(&self, request: &Request<'_>, mode: Option<Mode>) -> Report {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
@@ -302,21 +301,21 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // Skip the reduction checks to reach a liveness verdict sooner. `Mode::Confirming` runs
-        // only after those checks have passed in `Mode::Merging`.
+        // `Mode::Confirming` runs only after the reductions passed their soundness checks in
+        // `Mode::Merging`. Do not repeat the checks if they would delay a liveness verdict.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // Only a full search omits the reduction checks from its own time, so add them here.
+        // Add the time of the soundness checks. A subsumption search has already counted it.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // Report the state count only if each orbit was counted once. That is not the case for
-            // random walks, or if the symmetry is unsound.
+            // Report the unreduced state count only if each orbit was counted once. Random walks
+            // and an unsound symmetry both break that condition.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -333,11 +332,11 @@ impl SystemModel {
         report
     }
 
-    /// Runs a search that merges states, which over-approximates and so can prove invariants. Its
-    /// examples and counterexamples may be spurious, so an exact search rechecks those properties.
+    /// Proves invariants on an over-approximation that merges states. If a property gets an example
+    /// or a counterexample, an exact search rechecks it, because the run may be spurious.
     ///
-    /// The exact search rechecks all properties if a reduction check failed. It also does so if an
-    /// invariant failed after stabilisation, because only the liveness search gets that far.
+    /// All properties are rechecked if a reduction failed its soundness check. The same applies if
+    /// an invariant failed in a post-stabilisation state, which only a liveness search can reach.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         // Only an exact search can produce a run that shows unbounded growth or a queue overflow.
@@ -404,8 +403,8 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model for finding a counterexample to `property`. `SPENT` says that obsolete
-    /// messages have no effect, so its model must keep them in flight.
+    /// Builds the model in which to search for a violation of `property`. For `SPENT` ("obsolete
+    /// messages have no effect"), the model must keep obsolete messages in flight.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),
@@ -428,7 +427,7 @@ impl Runner for SystemModel {
             }
             target => {
                 let mut built = self.showing(target);
-                // Drop the other properties, because they might rule out subsumption.
+                // Check only `target`, because the subsumption search may not support the others.
                 let only = target.filter(|_| mode(request).is_some());
                 built.select(only.as_ref().map(std::slice::from_ref));
                 run_on_ids(request, mode(request), claimed(&*built.subject()), None)

@@ -6,7 +6,7 @@ use quorate::protocol::{ProcessId, ProcessSet};
 /// can be partitioned in 2<sup>n-1</sup>-1 ways.
 pub const PROCESSES_MAX: u16 = 16;
 
-/// Every partition into two groups, each represented by the group without process 0.
+/// Lists every way to split the processes in two. Each item is the side that lacks process 0.
 ///
 /// # Panics
 ///

@@ -11,13 +11,13 @@ pub enum Derived {
     Sent = 1,
     /// The outbox after a message is removed.
     Removed,
-    /// The outbox after a crash has lost a list of messages.
+    /// The outbox without the messages that were lost in a crash.
     Crashed,
     /// The outbox without the messages that exceed the capacity of their links.
     PushedOut,
     /// The lists of messages that a crash may remove from the outbox.
     CrashLosses,
-    /// The index of the decoded outbox, which holds envelopes instead of their ids.
+    /// The index of the outbox's typed copy. That copy holds envelopes instead of ids.
     Typed,
     /// The application's observer state (`View`) after a request is submitted.
     Submitted,
@@ -31,7 +31,7 @@ pub enum Derived {
     Renamed,
     /// Like `Sent`, but adds only the messages that `Application::is_recorded` selects.
     Recorded,
-    /// Like `Sent`, but after stabilisation: duplicates are not merged, and each is delivered once.
+    /// Like `Sent`, but after stabilisation. Equal messages stay separate, and each arrives once.
     SentOnce,
 }
 

@@ -11,7 +11,7 @@ use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, Party};
 
-/// The result of `check_forgetting`, with interned ids. The typed form is [`crate::Asked`].
+/// The result of checking the discarded messages. Like [`crate::Asked`], but with interned ids.
 pub struct Inquired {
     pub messages: usize,
     pub parts: usize,
@@ -22,7 +22,7 @@ pub struct Inquired {
 /// A message wrongly discarded as obsolete, and the reason. See [`crate::Violation`].
 pub type Violation = (Id, Fault);
 
-/// Why a message must not be discarded. The typed form is [`crate::Fault`].
+/// Why a message must not be discarded. Like [`crate::Fault`], but with interned ids.
 pub enum Fault {
     Revived { before: Id, after: Id },
     RevivedByView,
@@ -134,8 +134,8 @@ impl Checked {
     }
 }
 
-/// The states of the sender, the receiver and the application (`view`) in which one rule discards
-/// one message as obsolete. Each `u32` is the index of a set in `Sets`.
+/// The condition under which a rule discards a given message as obsolete. The sender, the receiver
+/// and the application (`view`) must each be in a set of states, given as an index into `Sets`.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -232,7 +232,7 @@ impl<'a> Inquiry<'a> {
             rules
         };
         let receivers = past(Party::Receiver, &self.parts[to].all);
-        // Skip the other parties if no receiver state lets any rule discard the message.
+        // Skip the sender and the application if the message is obsolete in no receiver state.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(Party::Sender, &self.parts[from].all),
@@ -287,8 +287,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Finds a step that takes `process` out of the states in `set`. Ignores client requests that
-    /// are enabled in none of the application states in `views`.
+    /// Finds a step that takes `process` out of the states in `set`. A client request counts only
+    /// if some application state in `views` enables it.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -310,7 +310,7 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Delivers each new message in every receiver state in which the search may discard it.
+    /// Tests each new message by delivering it to every receiver state in which it may be obsolete.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
@@ -375,8 +375,8 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Whether `answer`, a reply to the obsolete message `number`, is itself obsolete in every
-    /// state that its receiver can be in. `part` is the state of the replying process.
+    /// Whether the reply `answer` is obsolete in every state that its receiver can be in. `number`
+    /// is the index of the obsolete message that caused the reply. `part` is the replier's state.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),

@@ -43,7 +43,7 @@ pub struct Identity {
 }
 
 impl<T, M> Interned<T, M> {
-    /// `hash` is the value's content hash.
+    /// `hash` becomes the result of `content_hash`.
     pub(crate) fn with_hash(hash: u128, value: T, memo: M) -> Self {
         Self(Box::leak(Box::new(Kept { hash, value, memo })))
     }
@@ -156,7 +156,7 @@ impl<T, M> Debug for Interner<T, M> {
 pub struct Memo<K: 'static, V: 'static>(Table<K, V>);
 
 impl<K: Copy + Eq + Hash, V: Copy> Memo<K, V> {
-    /// Returns the cached value of `key`, and calls `work_out` on a miss.
+    /// Returns the cached value for `key`. On a miss, `work_out` computes the value.
     #[inline]
     pub fn recall(&self, key: K, work_out: impl FnOnce() -> V) -> V {
         let hash = fast::FixedState::default().hash_one(key);
@@ -240,7 +240,6 @@ impl<K, V> Table<K, V> {
         }
     }
 
-    /// All pairs, in no particular order.
     fn pairs(&self) -> Vec<&'static (K, V)> {
         let mut pairs = Vec::new();
         let mut open: Vec<&'static Entry<K, V>> =

@@ -48,7 +48,7 @@ impl<'a> Invariants<'a> {
         self.open.retain(is_open);
     }
 
-    /// Checks a state after stabilisation, and appends the violated invariants to `violated`.
+    /// Checks a state of the stabilised system, and appends the violated invariants to `violated`.
     ///
     /// Pass `changed` if `state` differs from an already checked state in only that process. Then
     /// only that process and its pairs are looked up in the cache.

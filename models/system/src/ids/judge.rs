@@ -20,12 +20,12 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// For each predicate, its property's index. For liveness, its index in `mark`'s `planes`.
+    /// Each predicate's property index. For liveness, an index into the list passed to `mark`.
     indexes: Vec<usize>,
     predicates: Vec<T>,
-    /// The inputs that are known to give no example or counterexample.
+    /// The parts of states that were checked and gave no example or counterexample.
     cache: Cache<()>,
-    /// Caches a mask of true predicates for `Judge::mark`, or checked messages for `messages`.
+    /// `Judge::mark` caches the true predicates here. `Judge::messages` caches checked messages.
     bits: Cache<u64>,
 }
 
@@ -87,7 +87,6 @@ fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
 pub struct Judge<'a> {
     subject: &'a dyn Subject,
     outlines: Vec<Outline>,
-    /// Whether results are cached by scope.
     caches: bool,
     of_states: Vec<Group<Predicate>>,
     of_steps: Vec<Group<usize>>,
@@ -249,8 +248,8 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // A `Promise` is an assertion about one protocol call. Skipping is safe until one
-                // fails, because the flag is set before the failing step is cached.
+                // These properties are assertions on `Protocol::step`. Skip them while the flag is
+                // false. That is safe, because a failing step sets the flag before being cached.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -266,8 +265,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Evaluates the liveness predicates `planes` (goals, triggers and bounds) on `class`. Appends
-    /// the indexes of the true ones to `containing`.
+    /// Evaluates each liveness predicate in `planes` on the state in `class`. Appends the indexes
+    /// of the true predicates to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -282,8 +281,8 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Use a cache only for `AllButNetwork`. The other caches record only the inputs
-                // that were checked, but liveness needs the predicate's value.
+                // Cache only the predicates that read `AllButNetwork`. Liveness needs a predicate's
+                // value, but the other scopes' caches record only which inputs were checked.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -389,8 +388,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Calls `visit` with a cache key for each input that `reads` selects in `state`, such as each
-/// process or each pair. Skips unchanged inputs: `new` is the difference from the parent state.
+/// Calls `visit` with a cache key for each part of `state` that `reads` selects, such as each pair
+/// of processes. `new` is the difference from the parent state, and unchanged parts are skipped.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

@@ -53,7 +53,7 @@ pub fn send<H: Handle>(
     true
 }
 
-/// Adds one copy of a message, however many are in flight.
+/// Adds one copy of a message, ignoring the `copies_max` limit.
 pub fn insert<H: Handle>(
     in_flight: &mut Vec<H>,
     kind: NetworkKind,

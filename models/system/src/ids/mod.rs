@@ -8,7 +8,7 @@
 //! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
 //! therefore computed from values and content hashes, never from ids.
 //!
-//! An assertion about one protocol call (a *promise*) is evaluated once, when the call is cached.
+//! The per-step assertions in `crate::promises` are evaluated once, when the step is cached.
 //! The tables are freed with their `System`. Interned values are never freed, so a memory limit
 //! counts only the growth during a search.
 
@@ -50,8 +50,8 @@ use renumbering::NumberCache;
 use spent::PastCache;
 use tables::Tables;
 
-/// Identifies an interned value within one system: a process state, outbox, application view,
-/// message, timer, request or list.
+/// Identifies an interned value within one system: a process state, outbox, view (application
+/// history), message, timer, request or list.
 pub type Id = u32;
 
 /// The id of a message, with its sender and receiver.
@@ -157,7 +157,7 @@ pub trait Code {
 
     fn step(&self, process: Id, input: Input) -> Outcome;
 
-    /// Returns the application's history `view`, updated with `news`.
+    /// Adds `news` to the application history `view`, and returns the new history.
     fn view_after(&self, view: Id, news: News) -> Id;
 
     /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
@@ -181,7 +181,7 @@ pub trait Code {
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Returns a copy of `view` with the given [`stage`](tables::ViewRecord::stage).
+    /// Copies the application history `view`, setting the `NewWork` client's progress to `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
     /// [`crate::Application::is_recorded`].
@@ -190,14 +190,14 @@ pub trait Code {
     /// [`crate::Application::merge_key`].
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Returns [`crate::Application::progress`] for a `Part::Process`, or a `Part::View`'s size.
+    /// Returns [`crate::Application::progress`] for a process, and the size for a `Part::View`.
     fn progress(&self, part: Part) -> u32;
 
-    /// Calls the `Application::is_past_for_*` method that `party` selects on each state in `parts`.
-    /// Sets bit `r` of `rules[i]` if rule `r` considers `message` obsolete in `parts[i]`.
+    /// Sets bit `r` of `rules[i]` if rule `r` considers `message` obsolete in the state `parts[i]`.
+    /// `party` selects the `Application::is_past_for_*` method to call.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
-    /// Returns copies of `sent` with other ballots or terms, for `System::check_forgetting`.
+    /// Copies the messages `sent` with other ballots or terms, to test the obsolete-message rules.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
@@ -210,7 +210,7 @@ pub trait Code {
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
-/// A component of a state, in which process ids can be permuted and ballots or terms renumbered.
+/// A component of a state. Reductions permute its process ids and renumber its ballots or terms.
 #[derive(Clone, Copy, Debug)]
 pub enum Part {
     Process(Id),
@@ -235,14 +235,13 @@ pub struct Scratch {
     trial: Vec<Id>,
     /// The event log, if steps are recorded.
     pub notes: Option<Vec<Note>>,
-    /// Whether timer guards are forbidden to read the network. The subsumption search sets this,
-    /// because it stores most messages outside the state.
+    /// Whether to hide the network from the predicates that allow timers to fire. The subsumption
+    /// search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// Whether to freeze the view (the application's history) from stabilisation until the first
-    /// `NewWork` request, by ignoring outputs. This is set if no liveness goal reads the view.
+    /// Whether outputs are left out of the application's history between stabilisation and the
+    /// `NewWork` client's first request. Set only if no liveness goal reads that history.
     keeps_view: bool,
-    /// Whether to keep messages to crashed processes in flight after stabilisation. Normally they
-    /// are dropped.
+    /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,
     /// Whether to disable the rule that processes take turns to start elections.
     ignores_turns: bool,
@@ -257,8 +256,7 @@ impl Scratch {
         }
     }
 
-    /// Scratch space for the subsumption search. Its states omit most messages, so timer guards
-    /// must not read the network.
+    /// Scratch space with `hides_network` set, for the subsumption search.
     pub fn hiding_network() -> Self {
         Self {
             hides_network: true,

@@ -70,7 +70,7 @@ pub trait Subject: Sync {
     fn check_symmetry(&self) -> Option<Vec<String>>;
 }
 
-/// A fairness assumption: its name, its strength, and the address of its function.
+/// A fairness assumption: its name, its strength, and the address of the function that defines it.
 pub type Assumption = (&'static str, Strength, usize);
 
 /// Lists the metadata of each property of `subject`.
@@ -83,7 +83,7 @@ pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
     (0..).map_while(|index| subject.assumption(index))
 }
 
-/// Which states count as equivalent: symmetric ones (`Orbits`), or renumbered ones (`Numbers`).
+/// How states are merged. `Orbits` permutes processes, and `Numbers` renumbers ballots or terms.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Reduction {
     None,
@@ -103,8 +103,8 @@ pub struct Class<'a> {
 /// A state, an action, and the next state.
 pub type ClassStep<'a> = (Class<'a>, Action, Class<'a>);
 
-/// Whether to include the messages when converting ids to a typed state. Hiding them avoids
-/// allocating typed outboxes.
+/// Whether to include the messages when decoding ids into a `SystemState`. Omitting the messages
+/// saves allocations.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Network {
     Shown,
@@ -322,7 +322,7 @@ pub type Parts<'p, 'a> = (
     &'p [Fairness<IdModel<'a>>],
 );
 
-/// Lifts a run to the quotient model.
+/// Converts a run of concrete states to a run of their equivalence classes.
 pub fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
     let class = |state| model.representative(model.model.state(state));
     let steps = run.steps.into_iter();
@@ -333,7 +333,7 @@ pub fn lifted<'a>(model: &IdModel<'a>, run: IdRun) -> Run<IdModel<'a>> {
     }
 }
 
-/// Describes a run. A cycle in the quotient is unrolled `turns` times in the unreduced model.
+/// Describes `run` as a run of the unreduced model, repeating its cycle `turns` times.
 pub fn describe_turns<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>, turns: usize) -> RunReport {
     let run = model.unroll(run, turns);
     let steps = run.steps.into_iter();
@@ -386,8 +386,8 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // A promise is an assertion about one protocol call. Stuttering steps can be skipped until
-        // one fails, because `has_broken_promise` is set before the failing step is cached.
+        // These properties assert something about each `Protocol::step` call. They can skip steps
+        // while `has_broken_promise` is false, because a failing step sets it before being cached.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

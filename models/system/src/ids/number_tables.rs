@@ -68,7 +68,7 @@ impl NumberTables {
         (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
     }
 
-    /// Restricts a renaming to a set. Returns `None` if the restriction is the identity.
+    /// Restricts `renaming` to the ballots or terms in `set`. `None` if they all stay the same.
     #[inline]
     pub fn restricted(&self, renaming: Id, set: Id) -> Option<Id> {
         let record = self.renamings.get(renaming);

@@ -100,7 +100,7 @@ impl<'a> IdSystem<'a> {
         self.process_forms(process).all[at]
     }
 
-    /// Applies the permutation at index `at` to `view`.
+    /// Applies the permutation at index `at` to the application's history (`view`).
     pub fn permuted_view(&self, view: Id, at: usize) -> Id {
         self.view_forms(view).all[at]
     }
@@ -146,16 +146,16 @@ impl<'a> IdSystem<'a> {
         });
     }
 
-    /// Permutes the two fields of `Counters` that hold process ids: the partition, and the process
-    /// that last started an election.
+    /// Permutes the process ids in `Counters`. Returns the new `cut` (the network partition) and
+    /// the new `campaigned` (the most recent candidate).
     fn permuted_counters(&self, state: &[Id], to: &Permutation) -> (u16, Option<ProcessId>) {
         let counters = Counters::read(state);
         let mut cut = counters.cut;
         if cut != 0 {
             cut = cut_bits(cut_set(cut).permuted(to));
         }
-        // A two-way partition is stored as the side without process 0. If the permutation moved
-        // process 0 into this side, take the complement.
+        // `cut` stores a two-way network partition as the side without process 0. If the
+        // permutation moved process 0 into this side, take the complement.
         if !self.tables.environment.one_way && cut & 1 == 1 {
             cut ^= cut_bits(self.tables.process_ids().collect());
         }

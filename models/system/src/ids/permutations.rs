@@ -13,7 +13,7 @@ use crate::environment::cuts::PROCESSES_MAX;
 pub struct Symmetry {
     /// Sets of processes that are interchangeable among themselves.
     pub interchangeable: Vec<ProcessSet>,
-    /// Every permutation within `interchangeable`, with its inverse. The identity comes first.
+    /// Every permutation that preserves those sets, with its inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
     /// For each ranking of the processes, caches the list of permutations that sort them by rank.
     pub sorting: Memo<Ranks, Id>,
@@ -64,7 +64,7 @@ impl Symmetry {
         }
     }
 
-    /// Lists the indexes of the non-identity permutations, rotated by `content_hash`.
+    /// Lists the indexes of the non-identity permutations. `content_hash` picks which comes first.
     pub fn others(&self, content_hash: u128) -> impl Iterator<Item = usize> + use<> {
         let others = self.permutations.len() - 1;
         let first = content_hash % others.max(1) as u128;

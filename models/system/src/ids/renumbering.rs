@@ -29,7 +29,7 @@ pub trait NumberCode {
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
-/// Selects one of the states that are equivalent up to a renumbering of ballots or terms.
+/// The result that a renumbering of ballots or terms should produce.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,

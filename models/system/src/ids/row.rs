@@ -46,7 +46,7 @@ impl<const WORDS: usize> Slot<WORDS> {
         std::array::from_fn(|word| self.value[word].load(Ordering::Relaxed))
     }
 
-    /// Stores a pair if the slot is vacant. Returns whether the slot has the key afterwards.
+    /// Stores `key` and `value` if the slot is vacant. Returns whether the slot now holds `key`.
     fn take(&self, key: u32, value: [u32; WORDS]) -> bool {
         let relaxed = Ordering::Relaxed;
         if let Err(other) = self.key.compare_exchange(VACANT, BUSY, relaxed, relaxed) {

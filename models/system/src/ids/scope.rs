@@ -20,8 +20,8 @@ pub enum Reads {
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// All running processes, and the progress of the client that starts after stabilisation
-    /// (`NewWork`). Only liveness goals have this scope.
+    /// All running processes, and the progress of the `NewWork` client, which starts after
+    /// stabilisation. Only liveness goals have this scope.
     Running,
     View,
     EachProcess,
@@ -33,11 +33,11 @@ pub enum Reads {
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// The result of an assertion about the step's call into the protocol.
+    /// Only whether the step passed one of the per-step assertions in `crate::promises`.
     Promise,
-    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The list
-    /// holds the function addresses of the check's fairness assumptions. If the search has the same
-    /// assumptions, it runs the check directly on ids.
+    /// The predicate is the built-in check that renumbering ballots or terms preserves transitions.
+    /// The field identifies the check's fairness assumptions by function address. A search with the
+    /// same assumptions runs the check directly on interned ids.
     SameSteps(Vec<usize>),
 }
 
@@ -88,8 +88,8 @@ pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
 
-/// Queries the scope of the predicate at this [`address`]. `call` must invoke the predicate with
-/// valid arguments, because an unscoped predicate ignores the query and runs normally.
+/// Returns the scope of the predicate at this [`address`]. `call` must invoke the predicate with
+/// valid arguments, because a predicate without a scope is evaluated as usual.
 pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     let outer = (ASKED.replace(Some(predicate)), REPLY.take());
     let called = catch_unwind(AssertUnwindSafe(call));
@@ -116,7 +116,7 @@ pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }
 
-/// Builds a predicate in an `Arc`. It evaluates `$holds`, or reports `$reply` if [`ask`] calls it.
+/// Builds a predicate that evaluates `$holds`. When [`ask`] queries its scope, it reports `$reply`.
 macro_rules! scoped {
     (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
         $crate::ids::scope::with_address(|this| {

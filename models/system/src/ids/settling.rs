@@ -20,8 +20,9 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// True if the system uses `settle`, and has stabilised or exceeded its crash limits. From then
-    /// on, only [`Invariants`](super::invariants::Invariants) checks safety.
+    /// True if the system has stabilised or exceeded its crash limits. From then on, only
+    /// [`Invariants`](super::invariants::Invariants) checks safety. Always false if `self.settles`
+    /// is `None`.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -30,8 +31,8 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs `search` with stabilisation and its extra crashes disabled, so that runs stay within
-    /// the model's bounds. Use it for searches that cannot decide liveness.
+    /// Runs `search` within the model's bounds: the system cannot stabilise or exceed its crash
+    /// limits. Use it for searches that cannot decide liveness.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -45,7 +46,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// Whether the system was set up with `settle`, and `state` is after stabilisation.
+    /// True if `state` has stabilised. Always false if `tables.settles` is `None`.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable

@@ -53,8 +53,7 @@ pub fn are_shown_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // If the system stabilises, the search above skipped some steps, so "not found" is
-    // inconclusive.
+    // The search above skips some `Stabilise` steps, so it may miss a run if `stabilises` is set.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

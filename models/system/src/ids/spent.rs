@@ -8,8 +8,8 @@ use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
 use super::{Id, IdSystem, Message, Party, Scratch};
 
-/// The messages that a step may have made spent (obsolete). Being spent depends only on the states
-/// of the sender, the receiver and the application, and a step changes at most one process.
+/// The messages that a step may have made obsolete. Obsolescence depends only on the states of the
+/// sender, the receiver and the application. A step changes at most one process.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
@@ -50,7 +50,8 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Returns outbox `id` without its obsolete and lost messages (to `receiver` only, if given).
+    /// Returns outbox `id` without its obsolete and lost messages. `Some(receiver)` restricts the
+    /// removal to messages for that process.
     #[inline(always)]
     fn sweep(
         &self,
@@ -72,8 +73,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Whether the receiver's state allows some rule to discard `message` as obsolete. This is
-    /// necessary for `is_spent`, but not sufficient. Always `false` if discarding is off.
+    /// Tests only the receiver's part of `is_spent`: whether its state lets `message` be discarded
+    /// as obsolete. Always `false` if the model keeps obsolete messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -86,8 +87,8 @@ impl IdSystem<'_> {
             && self.past(message.id, Party::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` is obsolete. True if the states of the sender, the receiver and the
-    /// application all satisfy the same discard rule.
+    /// Whether `message` is obsolete under one of the model's rules. A rule has conditions on the
+    /// sender, the receiver and the application, and all three must hold.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -110,8 +111,8 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Returns a bit mask of the rules for discarding `message` whose condition on `party` holds.
-    /// `part` is the state of `party`.
+    /// Returns one bit per rule for discarding obsolete messages. A bit is set if `party`, in the
+    /// state `part`, meets that rule's condition for `message`.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);

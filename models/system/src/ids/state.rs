@@ -11,7 +11,7 @@ use super::{Id, IdSystem};
 
 /// The index at which a state stores the id of its `Application::View`.
 pub const VIEW: usize = 0;
-/// The index at which a state's process ids begin.
+/// The index at which the ids of the interned process states begin.
 const PARTS: usize = 3;
 
 /// An owned state.
@@ -49,7 +49,7 @@ pub struct Counters {
     pub drops: u8,
     pub partitions: u8,
     pub stable: bool,
-    /// One side of the partition, as a bit mask. Partitions require at most 16 processes.
+    /// One side of the partition, as a bit mask. A system with partitions has at most 16 processes.
     pub cut: u16,
     pub campaigned: Option<ProcessId>,
 }
@@ -122,8 +122,8 @@ pub fn part_hashes(tables: &Tables, state: &[Id]) -> impl Iterator<Item = u128> 
     (processes.chain(outboxes)).chain([tables.view(state[VIEW]).hash])
 }
 
-/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does, so a state has the
-/// same fingerprint as a `SystemState` and as a slice of ids.
+/// Feeds a hasher exactly as the derived `Hash` of [`crate::SystemState`] does. A `SystemState` and
+/// its slice of ids therefore have the same fingerprint.
 #[inline]
 pub fn hash_parts<H: Hasher>(
     hasher: &mut H,

@@ -55,13 +55,13 @@ pub fn search<'a>(
 /// reduction, the ids of the canonical form follow in the same slice.
 struct IdStepper<'a> {
     judge: Judge<'a>,
-    /// Checks the states after stabilisation, where `judge` is not used.
+    /// Replaces `judge` for the states in which the network has stabilised.
     invariants: Invariants<'a>,
     directory: Directory<'a>,
     steps: Steps<'a>,
     state_width: usize,
     is_reduced: bool,
-    /// Whether the liveness graph omits the steps from states before stabilisation.
+    /// If true, the liveness graph keeps only the steps whose source state has stabilised.
     skips_unstable_steps: bool,
     candidates: Vec<Id>,
     /// The length of the prefix of `candidates` that is in use.

@@ -149,8 +149,8 @@ impl IdSystem<'_> {
         self.step(state, action, &mut next, scratch).then_some(next)
     }
 
-    /// Whether an enabled action leaves the state unchanged. Such a step has no successor, but all
-    /// step properties are still evaluated on it.
+    /// Whether an enabled action leaves the state unchanged. The search adds no state for such a
+    /// step, but still evaluates all step properties on it.
     pub fn stutters(&self, state: &[Id], action: Action) -> bool {
         let mut next = State::from_slice(state);
         !self.apply(state, action, &mut next, &mut Scratch::default())
@@ -171,8 +171,8 @@ impl IdSystem<'_> {
         })
     }
 
-    /// Searches breadth-first for a state that `is_wanted` accepts, skipping requests and
-    /// partitions. Gives up after 1,000 states.
+    /// Searches breadth-first for a state that `is_wanted` accepts. Takes no `Submit` or
+    /// `Partition` action, and gives up after 1,000 states.
     pub fn when(&self, start: State, is_wanted: &dyn Fn(&[Id]) -> bool) -> Option<State> {
         let (mut scratch, mut reached) = (Scratch::default(), vec![start]);
         for index in 0..1000 {
@@ -338,8 +338,8 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Drops the oldest messages of overfull links under `FullLinks::PushOut`. First remove
-    /// obsolete messages with `forget`, so that they do not displace live ones.
+    /// Under `FullLinks::PushOut`, drops the oldest messages of overfull links. The caller must run
+    /// `forget` first, so that obsolete messages do not displace useful ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);

@@ -27,7 +27,7 @@ pub struct Tables {
     pub forgetting: Forgetting,
     /// Whether crashes count against the budget. If not, a process may restart any number of times.
     pub counts_crashes: bool,
-    /// Whether every leads-to trigger is declared to be false before stabilisation.
+    /// True if the model declares that, in every "P leads to Q", P is false until stabilisation.
     pub triggers_are_stable: bool,
     /// Whether only the first process may start elections.
     pub has_one_campaigner: bool,
@@ -50,15 +50,15 @@ pub struct Settles {
     pub tolerated: Vec<ProcessSet>,
     /// Whether some requests are retried.
     pub retries: bool,
-    /// The final value of [`ViewRecord::stage`], or 0 if there is no `NewWork` client.
+    /// The final value of [`ViewRecord::stage`], or 0 if no client starts after stabilisation.
     pub last_stage: u8,
     /// Whether the safety search defaults to `Mode::Merging`, which over-approximates.
     pub prefers_merging: bool,
-    /// Temporarily disables `Action::Stabilise`, and the extra crashes that `tolerated` allows.
+    /// While set, the system cannot stabilise, and `tolerated` allows no extra crashes.
     pub is_paused: AtomicBool,
 }
 
-/// The settings for removing messages that are always lost or are *spent* (obsolete).
+/// The settings for discarding obsolete messages and messages that the network always loses.
 #[derive(Clone, Copy)]
 pub struct Forgetting {
     /// Whether lost and obsolete messages are removed from states.
@@ -106,7 +106,7 @@ pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// The number of requests plus responses of the [`NewWork`](crate::NewWork) client so far.
+    /// Counts the requests and responses of the post-stabilisation [client](crate::NewWork).
     pub stage: u8,
     pub derived: Row<1, 4>,
 }
@@ -120,7 +120,7 @@ pub struct MessageRecord {
     pub derived: Row<1, 4>,
 }
 
-/// The messages that one process has in flight.
+/// The messages in flight from one sender.
 #[repr(C)]
 pub struct OutboxRecord {
     pub hash: u128,
@@ -339,7 +339,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// Applies `change` to `outbox`. The result is cached by `kind` and `argument`.
+    /// Applies `change` to `outbox`, and caches the result under the key `(kind, argument)`.
     #[inline]
     pub fn outbox_after(
         &self,
@@ -371,8 +371,8 @@ impl IdSystem<'_> {
             .list(outbox.derived.derive(Derived::CrashLosses, 0, || {
                 let environment = &self.tables.environment;
                 let losses = match environment.drops {
-                    // With unlimited drops, a crash need not lose anything. `Drop` actions reach
-                    // the same states, and avoid one crash action per subset.
+                    // With unlimited drops, a crash need not lose messages, because `Drop` actions
+                    // reach the same states. This avoids one crash action per subset of messages.
                     Environment::UNLIMITED => vec![Vec::new()],
                     _ => link::crash_losses(&outbox.in_flight, environment.network),
                 };

@@ -121,8 +121,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits each running timer that `Application::permits` allows, or every running timer once
-    /// `has_settled` is true. Skips the processes that cannot accept input.
+    /// Visits the running timers of the processes that can accept input. `Application::permits`
+    /// filters the timers, except in the stabilised states of a system that uses `settle`.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -176,7 +176,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// True if `actions` has no disk flush and no delivery that changes the state.
+    /// True if `actions` contains neither a state-changing delivery nor a disk flush.
     fn is_quiescent(&self, state: &[Id], actions: &[Action], scratch: &mut Scratch) -> bool {
         if matches!(actions.last(), Some(Action::Flush(_))) {
             return false;
@@ -206,7 +206,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether `timer` is set but could not fire if timers were accurate.
+    /// True if `timer` is running, but accurate timeouts would not let it fire (`is_justified`).
     pub fn is_premature(&self, state: &[Id], owner: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[owner.index()];
         let mut timers = set_timers(process, self.process(process));
@@ -231,7 +231,7 @@ impl IdSystem<'_> {
         !is_restarted
     }
 
-    /// Records that `id` has had its turn under `Campaigns::InTurn`, if `timer` starts an election.
+    /// If `timer` starts an election, records `id` as the last candidate for `Campaigns::InTurn`.
     #[inline]
     pub(super) fn note_campaign(&self, state: &mut [Id], id: ProcessId, timer: Id) {
         if self.has_accurate_timers(Counters::read(state).stable)
@@ -242,7 +242,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Whether `timer` is running at process `id`, and starts an election when it fires.
+    /// Whether `timer` is a running election timer of process `id`.
     #[inline]
     pub(super) fn is_campaign(&self, state: &[Id], id: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[id.index()];

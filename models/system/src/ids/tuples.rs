@@ -15,8 +15,8 @@ impl<'a> IdSystem<'a> {
             && !Counters::read(state).is_cut(one_way, message.from, message.to)
     }
 
-    /// Applies an enabled action to the partial state `tuple`, and writes the result to `next`.
-    /// Returns all sent messages, but adds to `next` only those that satisfy `is_recorded`.
+    /// Applies an enabled action to `tuple`, a state that omits most messages. Returns all sent
+    /// messages. Writes the successor to `next`, adding only messages that satisfy `is_recorded`.
     #[inline]
     pub(super) fn step_recording(
         &self,
@@ -64,7 +64,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// Rebuilds a full state by adding `messages` to the network of the partial state `tuple`.
+    /// Returns a copy of the state `tuple` with `messages` added to its network.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {

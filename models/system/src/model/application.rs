@@ -53,8 +53,8 @@ pub trait Application<P: Protocol> {
         vec![Fact::new("", Value::of(knows))]
     }
 
-    /// Overrides how a message, record, request, output, process state, disk or view is displayed.
-    /// Return `None` to display the value itself. [`Self::facts`] does not use this function.
+    /// Overrides how a message, record, request, output, process state, disk or `View` is shown.
+    /// Return `None` to show the value itself. [`Self::facts`] does not use this function.
     fn shown(_value: &dyn Any) -> Option<Box<dyn Debug>> {
         None
     }
@@ -113,8 +113,8 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Whether `rule` considers the message obsolete, judging only by the sender's state. Once true
-    /// for a sent message, the result must stay true.
+    /// True if the sender's state meets its part of rule number `rule` for obsolete messages (see
+    /// `spent_rules`). Once true for a sent message, the result must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -124,7 +124,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Like `is_past_for_sender`, but judges by the receiver's state. Once true, it must stay true.
+    /// Like `is_past_for_sender`, but tests the receiver's state. Once true, it must stay true.
     fn is_past_for_receiver(
         &self,
         _rule: usize,
@@ -137,10 +137,10 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Like `is_past_for_sender`, but judges by the history `view`. Once true, it must stay true.
+    /// Like `is_past_for_sender`, but tests the history `view`. Once true, it must stay true.
     ///
-    /// This is useful if processes forget old requests. Only the view then shows whether a request
-    /// can be submitted again.
+    /// This is useful if processes forget old requests. In that case, only the history shows
+    /// whether a request can be submitted again.
     fn is_past_for_view(
         &self,
         _rule: usize,
@@ -150,9 +150,9 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Returns extra messages for `System::check_forgetting` to check. A model that renumbers
-    /// ballots or terms should return copies of the `sent` messages with every other possible
-    /// ballot or term.
+    /// Returns extra messages to include in the soundness check for obsolete messages
+    /// (`System::check_forgetting`). If the model renumbers ballots or terms, return a copy of each
+    /// `sent` message for all of the other possible ballots or terms.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -195,8 +195,8 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Whether `state` disables a timer although [`Application::permits`] allows it. Use this for
-    /// bounds that depend on several processes.
+    /// True if the timer must not fire in `state`, even though [`Application::permits`] allows it.
+    /// Use this for bounds that depend on several processes.
     fn withholds(
         &self,
         _environment: &Environment,

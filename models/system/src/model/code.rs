@@ -255,8 +255,8 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Expands the `notes` of a step into typed events. This runs the protocol again, because the
-    /// tables cache only the result of a step.
+    /// Converts a step's id-based trace (`notes`) to typed events. This runs the protocol again,
+    /// because the tables cache only the result of a step.
     pub(crate) fn events(&self, system: (&P, &Tables), notes: Vec<Note>) -> Vec<Event<P>> {
         let mut events = Vec::new();
         for note in notes {

@@ -115,8 +115,8 @@ trait Wording {
 }
 
 impl Script {
-    /// Formats `run` as text. Set `begins_late` if the run does not begin at start-up. The diagram
-    /// then opens by sending the messages that are already in flight.
+    /// Formats `run` as text. Set `begins_late` if the run begins after start-up. The messages
+    /// already in flight are then drawn as if they were sent at the top of the diagram.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -453,8 +453,8 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Ends a message's arrow with a delivery or a loss. If the message was sent several times,
-    /// picks the copy that the network would pick.
+    /// Ends a message's arrow with a delivery or a loss. If the message was sent several times, the
+    /// oldest copy in flight ends. A crash or a `Set` network ends the newest copy instead.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;
@@ -477,7 +477,7 @@ impl<'a> Story<'a> {
             self.sendings.push(again);
         }
         if is_set && matches!(end, End::Lost(_)) {
-            // A `Set` network keeps one copy of a message, so its other pending sends are lost too.
+            // A `Set` network stores duplicates as one message, so one loss removes them all.
             self.sendings.retain(|sending| !open(sending));
         }
     }
@@ -528,7 +528,6 @@ fn short(names: &[String]) -> Vec<String> {
     }
 }
 
-/// The records that a flush has made durable, as text.
 fn flushed(events: &[EventText]) -> String {
     let records = events.iter().filter_map(|event| match event {
         EventText::Durable(_, record) => Some(record.to_string()),

@@ -37,7 +37,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         )
     }
 
-    /// A timer that stays enabled eventually fires. Each timer of each process is a separate class.
+    /// A timer that stays enabled eventually fires. Fairness applies per timer and process.
     pub fn timers() -> Fairness<Self> {
         Fairness::weak("each timer of each process", |_, action| match action {
             Action::Timeout(id, timer) => Some(number(&(id, timer))),
@@ -117,7 +117,7 @@ pub(crate) fn of_classes<P: Protocol, A: Application<P>>(
     }
 }
 
-/// Hashes the contents, so that the id of a fairness class is independent of the search order.
+/// Derives a fairness class's id from a content hash, which is independent of the search order.
 fn number<T: Hash>(of: &T) -> u64 {
     content_hash(of) as u64
 }

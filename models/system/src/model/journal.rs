@@ -11,7 +11,7 @@ use crate::ids::{self, Id};
 use crate::processes::text::{Narrator, Notation, PendingText, ProcessText, StateText};
 use crate::processes::{Action, Event, Process};
 
-/// Describes a send, an output or a durability report that is waiting for a disk write.
+/// Describes an effect that is deferred until a disk write completes.
 pub(crate) fn release<P: Protocol + 'static>(
     release: &Release<P>,
     name: &dyn Fn(ProcessId) -> String,
@@ -65,7 +65,6 @@ pub(crate) fn sentences<P: Protocol + 'static>(
 /// The description of an action, and the descriptions of the events that it causes.
 type StepText = (String, Vec<String>);
 
-/// Builds a readable report of a run.
 fn report(
     run: &IdRun,
     step: &dyn Fn(&[Id], ids::Action) -> StepText,

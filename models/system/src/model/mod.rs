@@ -97,9 +97,9 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) renumbered: Renumbered,
     /// Overrides the initial states, if set.
     pub(crate) beginning: Option<State>,
-    /// Set by [`crate::orbits`].
+    /// Symmetry reduction, set by [`crate::orbits`].
     pub(crate) permuting: Option<Permuting<P, A>>,
-    /// Set by [`crate::renumbering::quotient`].
+    /// The renumbering of ballots or terms, set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
     /// Limits the elections before stabilisation.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
@@ -108,7 +108,7 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) promises: Promises<P>,
     /// Selects the requests that the application keeps resubmitting.
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
-    /// A client that appears after stabilisation.
+    /// An extra client, which submits requests only after stabilisation.
     pub(crate) new_work: Option<NewWork<P>>,
     /// Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
@@ -188,16 +188,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that, in every property "P leads to Q", P is false before stabilisation. If all
-    /// liveness properties are leads-to properties, the search stores only the transitions after
-    /// stabilisation. The search reports a panic if P is true earlier.
+    /// Declares that, in every property "P leads to Q", P is false until the system stabilises. The
+    /// search reports a panic if P is true earlier. If all liveness properties have this form, the
+    /// search stores only post-stabilisation transitions.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Bounds the elections before stabilisation. An election timer may then fire only if `allows`
-    /// accepts the state of the timer's owner. This reserves ballots or terms for the elections
-    /// after stabilisation.
+    /// Until the system stabilises, lets a process's election timer fire only if `allows` returns
+    /// `true` for that process. This reserves ballots or terms for post-stabilisation elections.
     pub fn bound_unstable_campaigns(
         &mut self,
         allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,
@@ -276,7 +275,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             .is_cut(self.environment().one_way, from, to)
     }
 
-    /// Whether `Protocol::durable` of each running process equals its disk after a flush.
+    /// Whether a flush would make each running process's disk equal to its `Protocol::durable`.
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
@@ -287,12 +286,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().is_held_up(&self.ids_of(state))
     }
 
-    /// Whether timers follow `Timers::Accurate` in `state`, as they always do after stabilisation.
+    /// Whether `Timers::Accurate` applies in `state`. Always true after stabilisation.
     pub fn has_accurate_timers(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().has_accurate_timers(state.stable)
     }
 
-    /// Whether some election timer is blocked only by [`Application::permits`].
+    /// True if [`Application::permits`] blocks an election timer that could otherwise fire.
     pub fn withholds_campaign(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().withholds_campaign(&self.ids_of(state))
     }

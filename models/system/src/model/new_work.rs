@@ -1,4 +1,4 @@
-//! [`NewWork`]: a client that appears after stabilisation, and must get its responses.
+//! [`NewWork`]: a client that checks that the system serves new requests once faults have stopped.
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol};
@@ -26,9 +26,9 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// Creates a client with no requests yet. `property` is the name to report for "every request
-    /// eventually gets a response". The client retries its current request after any output for
-    /// which `asks_again` returns true.
+    /// Creates a client with no requests yet. The checker requires a response to every request, and
+    /// reports the verdict under the name `property`. The client retries its current request if
+    /// `asks_again` returns true for an output.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -53,7 +53,7 @@ impl<P: Protocol> NewWork<P> {
         self
     }
 
-    /// The client's progress once every request has a response.
+    /// The final stage, in which every request has a response.
     pub(crate) fn last(&self) -> Stage {
         Stage(2 * self.calls.len() as u8)
     }
@@ -75,7 +75,7 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Describes the client's progress, once it has begun.
+    /// Describes the client's progress. Returns `None` before its first request.
     pub(super) fn words(&self, stage: Stage) -> Option<String> {
         let (responses, all) = (stage.responses(), self.calls.len());
         let waits = if stage.waits() { ", and waits" } else { "" };
@@ -86,8 +86,8 @@ impl<P: Protocol> NewWork<P> {
 
 /// The client's progress: the number of requests submitted plus the number of responses received.
 ///
-/// It is stored in the metadata of `SystemState::view`, because a new field in `SystemState` would
-/// break the public API.
+/// It is stored as metadata of the application's history (`SystemState::view`), because a new field
+/// in `SystemState` would break the public API.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

@@ -15,7 +15,7 @@ use crate::processes::Process;
 ///
 /// The renaming of a state depends only on the set of its numbers and on [`Faults`], so the search
 /// computes it once for each set. If the renaming needs another fact about a process, encode that
-/// fact as a number of a separate kind.
+/// fact as an extra `Number` with its own tag.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;

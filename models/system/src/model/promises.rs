@@ -27,8 +27,8 @@ type Cause<P> = (InternedProcess<P>, Happening<P>);
 /// A predicate on one transition of a process, which may span any number of `Protocol::step` calls.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
-/// Adds a *promise*: a property that `holds` is true for every call of `Protocol::step`, even one
-/// that changes no state. Two kinds of call are not covered: the initial start-up of each process,
+/// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
+/// that changes no state. Two kinds of call are not checked: the initial start-up of each process,
 /// and deliveries of messages that the model has removed as obsolete.
 ///
 /// # Panics
@@ -50,12 +50,12 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// The predicate from `audit_steps`, preceded by its bit position in the masks of `broken`.
+    /// The predicate passed to `audit_steps`. The `usize` is its bit in the masks of `broken`.
     audit: Option<(usize, Audit<P>)>,
-    /// Maps a process state and an input to a bit mask of the entries of `all` that they violate.
+    /// Maps `(process state, input)` to a bit mask. Bit `i` is set if that step violates `all[i]`.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as in an `ActorSystem`. Each step must
-    /// then be repeated through the cache, because the assertions are evaluated only there.
+    /// True if the search bypasses the transition cache, as in an `ActorSystem`. The assertions run
+    /// only when that cache is filled, so `keeps_promise` must then fill it.
     pub misses_steps: bool,
 }
 
@@ -93,7 +93,7 @@ impl<P: Protocol + 'static> Promises<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Builds a property that `holds` is true for every process step. Call at most once per system.
+    /// Builds the property "every process step satisfies `holds`". Call at most once per system.
     pub(crate) fn audit_steps(&mut self, name: &'static str, holds: Audit<P>) -> Property<Self> {
         self.promises.audit = Some((self.promises.all.len(), holds));
         self.add_promise(name, Box::new(|_| true))

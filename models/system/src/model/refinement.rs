@@ -31,7 +31,7 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// Performs the abstract actions for a submitted request. By default there are none.
     fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
 
-    /// Performs the abstract actions for an observed event. `later` holds the step's later events.
+    /// Performs the abstract actions for `event`. `later` holds the events after it in its step.
     fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
 
     /// Describes how a process disagrees with the abstract state, or returns `None` if it agrees.
@@ -47,7 +47,7 @@ struct Violation {
 
 type Performed = (&'static str, Vec<Element>);
 
-/// The abstract part of a system's state. It stays unchanged after a violation.
+/// The abstract protocol's state, stored in each system state. A refinement violation freezes it.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(crate) struct History {
     state: State,

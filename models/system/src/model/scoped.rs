@@ -39,9 +39,9 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a condition that reads only `reads`. `has_witness(system, state, wanted)` must return
-/// whether the predicate equals `wanted` anywhere in the state. `wanted` is `false` for `All` (a
-/// counterexample), and `true` for `Any` (an example).
+/// Builds a condition on the parts of a state that `reads` names. `has_witness(_, state, wanted)`
+/// must say whether the user's predicate returns `wanted` for any such part. `wanted` is `false`
+/// for `All` (a counterexample), and `true` for `Any` (an example).
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -191,9 +191,9 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// Requires that the running processes eventually always satisfy `holds`. If all liveness goals of
-/// a system that [stabilises](crate::settle) have this form, the search omits the states of the
-/// application and of crashed processes.
+/// Requires that the running processes eventually always satisfy `holds`. If the system
+/// [stabilises](crate::settle) and all its liveness goals have this form, the search omits the
+/// states of the application and of crashed processes.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -223,7 +223,7 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Find out lazily which parts of a state `holds` reads, because `ask` needs a state.
+        // `ask` finds out which parts of a state `holds` reads. It needs a state, so defer it.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()

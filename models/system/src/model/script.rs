@@ -27,7 +27,7 @@ pub struct Script<P: Protocol> {
 #[derive_where(Clone, Debug, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct Observed<P: Protocol> {
-    /// The submitted requests, each with the process that received it, sorted.
+    /// A sorted list of the submitted requests, each with the process that received it.
     pub submitted: Vec<(ProcessId, P::Request)>,
     /// The outputs, each with the process that emitted it.
     pub outputs: BTreeSet<(ProcessId, P::Output)>,

@@ -15,8 +15,8 @@ use crate::ids::scope::{Reads, Reply, address, ask, scoped};
 use crate::ids::tables::Settles;
 use crate::processes::Action;
 
-/// The behaviour allowed after a system has [settled](settle). By default, every process recovers,
-/// and no request is made or retried.
+/// The behaviour allowed after a system has stabilised: see [`settle`]. By default, every process
+/// recovers, and no request is made or retried.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct Settling<P: Protocol> {
@@ -38,8 +38,7 @@ impl<P: Protocol> Default for Settling<P> {
 }
 
 impl<P: Protocol> Settling<P> {
-    /// Lets at most `count` processes of `among` stay down forever, in addition to the processes
-    /// that earlier calls tolerate.
+    /// Lets at most `count` processes of `among` stay down forever. Calls are cumulative.
     pub fn tolerating(mut self, count: usize, among: impl IntoIterator<Item = ProcessId>) -> Self {
         let among: ProcessSet = among.into_iter().collect();
         for id in among.iter() {
@@ -112,9 +111,9 @@ impl Environment {
 /// running processes against the invariants built with [`processes`](crate::scoped::processes) or
 /// [`pairs`](crate::scoped::pairs).
 ///
-/// A subsumption search finds every reachable combination of process states. The synchronous runs
-/// from each are then explored. [Symmetry reduction](crate::orbits) remains sound: see
-/// `docs/evidence/reductions.md`.
+/// A subsumption search finds every reachable combination of process states. The liveness search
+/// then explores the synchronous runs from each combination. [Symmetry reduction](crate::orbits)
+/// remains sound: see `docs/evidence/reductions.md`.
 ///
 /// # Panics
 ///
@@ -194,9 +193,9 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Restricts a safety property to the states before stabilisation and within the crash limits.
-/// Invariants on single processes or pairs also cover the running processes after stabilisation.
-/// For a liveness property, only clears `Property::bound`.
+/// Makes a safety property ignore states that have stabilised or that exceed the crash limits. As
+/// an exception, invariants on one or two processes still apply to the running processes after
+/// stabilisation. A liveness property is unchanged, except that its `bound` is cleared.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -213,8 +212,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Ask the predicate which parts of a state it reads. Pass a real state, because a predicate
-        // that does not declare those parts simply runs on it.
+        // Call the predicate to learn its scope (the parts of a state that it reads). The argument
+        // must be a real state, because a predicate without a declared scope evaluates it.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

@@ -43,12 +43,12 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub drops: u8,
     /// Partitions so far.
     pub partitions: u8,
-    /// The side of the partition without process 0, or the empty set if there is no partition. For
-    /// a [one-way](super::Environment::one_way) partition, the side that cannot receive.
+    /// The processes that a partition separates from process 0 (empty if there is no partition).
+    /// For a [one-way](super::Environment::one_way) partition, the side that cannot receive.
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The last election candidate. Tracked only with accurate timers and `Campaigns::InTurn`.
+    /// The last process to campaign. Tracked only with accurate timers and `Campaigns::InTurn`.
     pub campaigned: Option<ProcessId>,
 }
 

@@ -29,14 +29,14 @@ use crate::processes::{
 };
 
 /// Interns values, and looks them up by id. Each value is stored with an owning process and a hash.
-/// Equal values get different ids if either of these differs.
+/// Equal values get different ids if their owners or hashes differ.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
     values: boxcar::Vec<(ProcessId, Interned<T, M>)>,
 }
 
-/// A placeholder for values that need no owner.
+/// The dummy owner of values that belong to no process.
 const NOBODY: ProcessId = ProcessId(0);
 
 fn index_hash(hash: u128, owner: ProcessId) -> u64 {
@@ -108,7 +108,7 @@ pub(crate) struct Stores<P: Protocol + 'static> {
     pub outputs: Store<Reported<P>>,
 }
 
-/// The results of a process's step that can change the application's observer state (`View`).
+/// What a step reports to the application and to the refinement check.
 #[derive_where(Eq, Hash, PartialEq)]
 pub(crate) struct Reported<P: Protocol> {
     pub outputs: Vec<P::Output>,
@@ -122,7 +122,7 @@ pub(crate) struct NetworkStores<M: 'static> {
     pub envelopes: Store<Envelope<M>>,
     /// Each entry lists the messages that are lost in one crash.
     losses: Store<Vec<Interned<Envelope<M>>>>,
-    /// The typed outboxes, which are built on demand.
+    /// The outboxes, decoded from their ids on demand.
     outboxes: boxcar::Vec<InternedOutbox<M>>,
 }
 
@@ -314,8 +314,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns the observer state `view` with `history` (the refinement check's abstract state) and
-    /// `stage` (the `NewWork` client's progress). The id depends on all three.
+    /// Interns three values under one id. `view` is what the application has observed. `history` is
+    /// the refinement check's abstract state. `stage` is the progress of the `NewWork` client.
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),
@@ -441,7 +441,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// Returns `(is_permitted, may_be_withheld)` for a timer in a process state: see
-/// `Application::permits` and `Application::may_withhold`.
+/// Returns the results of `Application::permits` and `Application::may_withhold` for a timer.
 type TimerBounds<'a, P> =
     dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> (bool, bool) + 'a;

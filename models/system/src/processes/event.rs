@@ -14,10 +14,9 @@ pub enum Event<P: Protocol> {
     Durable(ProcessId, RecordOf<P>),
     /// A crash lost a pending record, along with the effects that were waiting for it.
     Lost(ProcessId, RecordOf<P>),
-    /// A message was sent. The flag is `false` if it was dropped because of `copies_max`.
+    /// A message was sent. The flag is `false` if the message exceeded `copies_max` and was lost.
     Sent(Envelope<P::Message>, bool),
-    /// A message was lost, either as the oldest on a full link or because stabilisation emptied the
-    /// network.
+    /// A message was lost: a full link dropped its oldest, or stabilisation emptied the network.
     PushedOut(Envelope<P::Message>),
     /// A process released an output to the application.
     Told(ProcessId, P::Output),

@@ -61,7 +61,7 @@ pub struct Mutated<P: Protocol> {
     pub effects: Option<RewriteEffects<P>>,
     /// Rewrites the state recovered from disk.
     pub recovered: Option<RewriteRecovered<P>>,
-    /// Selects timers that are never set.
+    /// Selects the timers that the mutant fails to set.
     pub forgotten: Option<ForgottenTimer<P>>,
     /// Rewrites the snapshot that replaces the log ([`Protocol::durable`]).
     pub replaced: Option<RewriteReplaced<P>>,
@@ -165,8 +165,7 @@ impl<P: Protocol> Protocol for Mutated<P> {
 /// A bug to inject.
 #[derive_where(Clone, Copy)]
 pub enum Bug<R: Copy, P: Protocol> {
-    /// A decision of the protocol is wrong. Holds the overridden method's name and the faulty
-    /// rules.
+    /// One method of the protocol's rules is wrong. Holds that method's name and the faulty rules.
     Rule(&'static str, R),
     /// A step's effects, such as sends and disk writes, are altered or reordered.
     Effects(RewriteEffects<P>),

@@ -70,7 +70,7 @@ impl<M: Debug> Debug for Network<M> {
 }
 
 impl<M> Network<M> {
-    /// A placeholder for functions that must not read the network. Reading it unwinds the stack.
+    /// A dummy network to pass to code that must not read it. Reading it unwinds the stack.
     pub(crate) fn hidden() -> Self {
         let outboxes = SmallVec::new();
         Self { outboxes }
@@ -85,7 +85,7 @@ impl<M> Network<M> {
 }
 
 impl<M: Data> Network<M> {
-    /// All copies in flight, sorted by link and then by value (on a FIFO network, by send order).
+    /// All messages, with duplicates. Sorted by link, then by value (by send order if FIFO).
     pub fn in_flight(&self) -> impl Iterator<Item = Interned<Envelope<M>>> {
         let outboxes = self.outboxes().iter();
         outboxes.flat_map(|outbox| outbox.in_flight())
@@ -107,7 +107,7 @@ impl<M: Data> Network<M> {
     }
 }
 
-/// The messages that one process has in flight, in canonical order.
+/// One process's in-flight messages, in canonical order: see `Network::in_flight`.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 #[derive_where(Default)]
 pub struct Outbox<M: 'static> {
@@ -132,7 +132,7 @@ impl<M: Data> Outbox<M> {
         Self { in_flight }
     }
 
-    /// Adds one copy of a message. Drops it and returns `false` if `copies_max` are in flight.
+    /// Adds a message. Returns `false` instead if `copies_max` copies of it are already in flight.
     pub fn send(&mut self, environment: &Environment, envelope: Interned<Envelope<M>>) -> bool {
         link::send(&mut self.in_flight, environment, envelope, |one, other| {
             Envelope::cmp(&one, &other)
@@ -178,7 +178,7 @@ impl<M: Data> Outbox<M> {
         link::crash_losses(&self.in_flight, kind)
     }
 
-    /// Removes the newest copy of each of these messages, as a crash of the sender does.
+    /// Removes the newest copy of each of `envelopes`. This models loss in a crash of the sender.
     pub fn remove_last(&mut self, envelopes: &[Interned<Envelope<M>>]) {
         link::remove_last(&mut self.in_flight, envelopes);
     }

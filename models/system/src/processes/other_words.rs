@@ -2,8 +2,8 @@
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 
-/// Copies a queue of unflushed disk writes and the effects that wait for them. The callbacks
-/// renumber the ballots or terms in each item. `words` is their shared state.
+/// Copies `hold_back`, the queue of unflushed writes and deferred effects. The callbacks renumber
+/// the ballots or terms in each item. `words` is mutable state that the callbacks share.
 pub fn hold_back_in_other_words<P: Protocol, W>(
     hold_back: &HoldBack<P>,
     words: &mut W,

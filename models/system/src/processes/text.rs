@@ -234,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // 0 means unbounded, so the link was not full. Stabilisation caused the loss.
+                    // Links are unbounded, so the message was dropped at stabilisation.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -2,8 +2,7 @@
 
 use quorate::protocol::{Effect, Input, Protocol};
 
-/// The running timers of a process, tracked from its `SetTimer` and `CancelTimer` effects as on a
-/// real node.
+/// A process's running timers. Like a real node, this type follows `SetTimer` and `CancelTimer`.
 pub(crate) struct TimersRunning<P: Protocol>(Vec<P::Timer>);
 
 impl<P: Protocol> TimersRunning<P> {

@@ -69,7 +69,7 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that a rule declares obsolete in some combination of visited states.
+    /// The number of messages that are obsolete for some visited states of sender and receiver.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
@@ -98,8 +98,7 @@ pub enum Fault<P: Protocol + 'static> {
         /// The process after the step.
         after: Process<P>,
     },
-    /// The application has observed a request or an output, and no longer calls the message
-    /// obsolete.
+    /// A request or an output causes the message to stop being obsolete.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {

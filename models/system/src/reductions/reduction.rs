@@ -19,16 +19,16 @@ use crate::ids::tables::Tables;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 
-/// The name of the property that removing spent (obsolete) messages is sound.
+/// The name of a property: removing spent (obsolete) messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
-/// The name of the property that each step of a process commutes with permutations.
+/// The name of a property: each step of a process commutes with permuting the processes.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
-/// The kind under which reports list `SPENT` and `INTERCHANGEABLE`.
+/// The property kind that reports show for `SPENT` and `INTERCHANGEABLE`.
 pub const KIND: &str = "reduction";
 
 /// A model that may remove spent (obsolete) messages from its states.
 pub trait Forgetful: Model + Sized {
-    /// The protocol that its processes run.
+    /// The protocol that the model's processes run.
     type Protocol: Protocol + 'static;
 
     /// Whether the model has any rule for removing spent (obsolete) messages.
@@ -40,10 +40,10 @@ pub trait Forgetful: Model + Sized {
     /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
-    /// Builds a property for the unreduced model: obsolete messages stay so, and have no effect.
+    /// A property of the unreduced model: obsolete messages remain obsolete and have no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
-    /// The names of its processes, by id.
+    /// The process names, indexed by id.
     fn names(&self) -> Vec<String>;
 }
 
@@ -214,7 +214,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
 pub struct Symmetry {
     /// The verdict on whether interchangeable processes take the same steps.
     pub claim: PropertyReport,
-    /// The total number of states in the visited orbits, if known.
+    /// The number of visited states if all symmetric copies are counted. `None` if unknown.
     pub states: Option<usize>,
     /// The names of the liveness properties that were skipped.
     pub left_out: Vec<&'static str>,
@@ -228,8 +228,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     let mut found = symmetry(&system.tables, exploration.exhausted(), || {
         system.check_symmetry()
     })?;
-    // Report the state count only if each orbit was counted once. That is not the case for random
-    // walks, or if the symmetry is unsound.
+    // Report the state count only if each class of symmetric states was counted once. Random walks
+    // do not ensure that, and neither does an unsound symmetry reduction.
     let is_counted = exploration
         .verdict(SAME_STEPS)
         .is_some_and(|verdict| verdict.answer != Answer::Fails)

@@ -23,7 +23,7 @@ pub use crate::model::numbering::{Faults, Numbering, Numbers};
 use crate::model::{Application, CanonicalForm, System, SystemState};
 use crate::processes::{Envelope, InternedProcess, Process};
 
-/// Builds a quotient that equates states with the same canonical form under `numbering`.
+/// Wraps `system` so that states count as equal if `numbering` gives them the same canonical form.
 pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     mut system: System<P, A>,
     numbering: &'static dyn Numbering<P, A>,
@@ -53,7 +53,8 @@ pub fn bound_unstable_campaigns<P: Protocol + 'static, A: Application<P> + 'stat
     }));
 }
 
-/// The property that a [`quotient`] preserves transitions: see [`Quotient::same_steps`].
+/// A property which checks that equivalent states of a [`quotient`] have equivalent transitions.
+/// See [`Quotient::same_steps`].
 pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     fairness: &[Fairness<Quotient<System<P, A>>>],
 ) -> Property<Quotient<System<P, A>>> {
@@ -198,8 +199,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 
     /// Renames the ballots or terms in `state`. `at(id)` gives the renumbering for process `id` and
-    /// its outgoing messages. The callbacks `process` and `message` apply it, and their results are
-    /// cached.
+    /// its outgoing messages. The callbacks `process` and `message` apply a renumbering to one
+    /// value. Their results are cached.
     pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,

@@ -34,7 +34,7 @@ pub fn run(flags: &ArgMatches, format: Format) -> Result<Outcome, UsageError> {
     Ok(merged.outcome)
 }
 
-/// Replaces control characters with JSON's escapes, so that a file cannot control the terminal.
+/// Escapes control characters as JSON does, so that a file cannot inject terminal commands.
 fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for character in text.chars() {
@@ -49,7 +49,7 @@ fn escaped(text: &str) -> String {
 struct Merged {
     /// The first shard's header.
     header: Header,
-    /// The searches, in the order of the unsharded run.
+    /// The search results, in the order that they would have without sharding.
     searches: Vec<Search>,
     outcome: Outcome,
 }
@@ -67,8 +67,8 @@ impl Merged {
         let searches = rounds.sorted_by_key(|(round, _)| *round);
         let mut searches = searches.map(|(_, search)| search).collect_vec();
         let outcome = if header.work == Work::MutantWalks {
-            // Drop the results after the first shard that detected the injected bug or panicked,
-            // because an unsharded run would have stopped there.
+            // Stop at the first shard that detected the injected bug or panicked, because an
+            // unsharded run would have stopped there.
             let is_undecided = |search: &Search| search.outcome == Outcome::NotExhausted;
             searches = (searches.into_iter().take_while_inclusive(is_undecided)).collect();
             searches.last().map(|search| search.outcome)

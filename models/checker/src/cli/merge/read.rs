@@ -1,4 +1,4 @@
-//! Reads the reports of shards, and refuses those that are incomplete.
+//! Reads the shards' reports, and rejects any incomplete report.
 
 use std::fmt::{self, Display};
 use std::fs::File;
@@ -109,8 +109,8 @@ impl ShardReport {
         format!("{self} is truncated: its last line is missing, so its job did not finish")
     }
 
-    /// Validates the report against its closing line, and sets each search's outcome from
-    /// `statuses`.
+    /// Validates the report against `shard` and `statuses`, which come from its last line. Sets
+    /// each search's outcome from its exit status.
     fn ended(mut self, shard: Shard, statuses: &[u8]) -> Result<Self, String> {
         if shard != self.header.shard {
             return Err(self.truncated());

@@ -1,4 +1,4 @@
-//! Prints the totals of a merged run, and every unexpected or undecided result.
+//! Prints the totals over all shards, and every unexpected or undecided result.
 
 use serde::Deserialize;
 
@@ -9,7 +9,7 @@ use crate::cli::shard::Work;
 use crate::cli::verdict::Shown;
 use crate::reports::report::{Outcome, RunReport, StepReport};
 
-/// The fields that `merge` shows, from the JSON of an instance or a mutant.
+/// The parts of a check's JSON report that the `merge` command prints.
 #[derive(Deserialize)]
 pub struct Report {
     model: String,

@@ -29,7 +29,7 @@ use crate::search::{Listener, Settings};
 const LANES_MAX: usize = 4;
 
 impl Session<'_> {
-    /// Checks the instances of a plan, and reports them.
+    /// Checks the instances in `plan`, and prints their reports.
     pub fn check(&self, plan: &Plan<'_>, engine: Engine) -> Result<Outcome, UsageError> {
         let start = Instant::now();
         let part = self.begin(Work::Instances, plan.instances.len() as u64);
@@ -41,7 +41,7 @@ impl Session<'_> {
         let models = models
             .dedup_by(|one, next| one.name() == next.name())
             .collect_vec();
-        // A long run prints each model's part of the summary as soon as it is known.
+        // When checking several models, print each model's summary as soon as that model is done.
         let prints_early = plan.is_whole
             && part.shard().is_none()
             && models.len() > 1
@@ -247,7 +247,7 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // With `--deep`, the state limit applies only to generated instances (see `Cells`).
+                // `--deep` limits the states only of generated instances, which `Cells` checks.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);

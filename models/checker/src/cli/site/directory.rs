@@ -9,9 +9,9 @@ use itertools::Itertools;
 use crate::cli::layout::write_file;
 use crate::reports::listed::UsageError;
 
-/// This file marks a directory whose files a new report may overwrite.
+/// If a directory contains this file, a new report may overwrite the directory's contents.
 const MARKER: &str = ".quorate-report";
-/// The length to which file names are truncated, because file systems limit it.
+/// File names are truncated to this length, to stay within file system limits.
 const NAME_MAX: usize = 100;
 
 pub struct Directory {
@@ -20,7 +20,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates the directory if necessary. Fails if the directory holds anything but a report.
+    /// Creates the directory if necessary. Fails if it is non-empty and has no `MARKER` file.
     pub fn open(path: &Path) -> Result<Self, UsageError> {
         fs::create_dir_all(path).map_err(|error| unusable(path, &error))?;
         let mut files = fs::read_dir(path).map_err(|error| unusable(path, &error))?;

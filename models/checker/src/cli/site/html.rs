@@ -2,7 +2,7 @@
 
 use crate::reports::svg::escaped;
 
-/// A piece of markup. Text can enter it only through the escaping conversions.
+/// An HTML fragment. Every conversion from text escapes the text.
 #[derive(Clone, Default)]
 pub struct Html(String);
 

@@ -24,7 +24,7 @@ pub struct InstanceRow {
     pub counterexamples: usize,
 }
 
-/// The results of a model, with the files that show them. Files are relative to `folder`.
+/// A model's results, and the paths of their pages. Paths are relative to `folder`.
 pub struct ModelPages<'a> {
     pub entry: &'static dyn Entry,
     pub folder: String,
@@ -88,7 +88,7 @@ fn totals<'a>(reports: impl Iterator<Item = &'a Report> + Clone) -> String {
     )
 }
 
-/// The front page. It lists the key properties only if `is_whole`: every default instance was run.
+/// The front page. It lists the key properties only if every default instance was run (`is_whole`).
 pub fn summary(models: &[ModelPages<'_>], outcome: Outcome, is_whole: bool) -> String {
     let all = totals(models.iter().flat_map(|model| model.reports));
     let mut body = vec![

@@ -154,7 +154,7 @@ impl Request {
         }
     }
 
-    /// The length in bytes, or `None` if the body is chunked (section 6.3).
+    /// The length in bytes, or `None` if the body is chunked (RFC 9112, section 6.3).
     fn body_length(&self, is_legacy: bool) -> Parsed<Option<u64>> {
         let has_length = self.header("Content-Length").is_some();
         if self.header("Transfer-Encoding").is_some() {

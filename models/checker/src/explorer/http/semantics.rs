@@ -44,7 +44,6 @@ pub fn respond(mut request: Request, methods: Methods, route: &Route<'_>) -> Res
     Response::error(405, &why).with_field("Allow", allow)
 }
 
-/// The value of the field `Allow`.
 fn allow(methods: &[&str]) -> String {
     format!(
         "{}, OPTIONS",

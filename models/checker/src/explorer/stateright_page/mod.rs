@@ -1,8 +1,8 @@
 //! Stateright's own Explorer, proxied through Quorate's server.
 //!
 //! Stateright serves the page and steps the model, but Quorate's search supplies the verdicts.
-//! Stateright gets no properties, for three reasons. Its search cannot decide liveness, its
-//! counterexamples are not the shortest, and it rebuilds them for each request.
+//! Stateright is given no properties, for three reasons. It cannot decide liveness, does not find
+//! the shortest counterexamples, and rebuilds each counterexample for every request.
 
 use std::fmt::{self, Debug};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
@@ -33,16 +33,15 @@ const PAUSE: Duration = Duration::from_millis(5);
 /// The size limit of a proxied response, in bytes. A response has a diagram per enabled step.
 const ANSWER_MAX: u64 = 256 << 20;
 
-/// Stateright's Explorer of a model, on a port that only this machine reaches.
+/// Stateright's Explorer for one model, served on a loopback port.
 #[derive(Clone)]
 pub struct StaterightPage {
     address: SocketAddr,
     client: ureq::Agent,
     searches: Arc<Searches>,
     limits: Limits,
-    /// Ensures that the full search starts only once, however often it is requested.
+    /// Ensures that `complete` starts the search of all properties only once.
     started: Arc<Once>,
-    /// Ensures that `begin` starts its automatic search only once.
     has_begun: Arc<Once>,
 }
 

@@ -106,7 +106,7 @@ impl Verdicts<'_> {
             .and_then(|claim| search.verdicts[claim].as_ref()?.run.as_ref()?.parse().ok());
         json!({
             "is_running": search.running,
-            // The run that the page opens automatically, which is a mutant's counterexample.
+            // When a mutant is checked, the page opens its counterexample automatically.
             "opens": target.map(|run| run.for_stateright().to_string()),
             "done": search.exhausted || self.is_bounded(),
             "model": model,
@@ -149,8 +149,8 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Annotates the next step of `listed`'s counterexample, if that step reaches the start or the
-    /// end of the cycle, or misses a deadline. `before` is the path so far, and `steps` are the
+    /// Labels the step of `listed`'s counterexample that follows the path `before`. The step gets a
+    /// label only if it enters the cycle, closes the cycle or misses a deadline. `steps` holds the
     /// possible next steps.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;

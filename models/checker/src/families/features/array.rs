@@ -36,7 +36,7 @@ pub struct Array {
     /// The combinations whose features never all occur in the same run. Exhaustive searches proved
     /// this for each instance size.
     pub apart: Vec<Combination>,
-    /// The combinations for which the search hit its limit before any run used all the features.
+    /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,
     /// The combinations that should be checked by default, but exceed the state limit.
     pub too_large: Vec<Combination>,

@@ -1,4 +1,4 @@
-//! A set of features with at most one fault.
+//! A set of protocol features to check together, plus at most one kind of fault.
 
 /// A choice of features, fault and instance size. Each is stored as an index into the model's
 /// [`Declaration`].
@@ -19,8 +19,7 @@ pub struct Combination {
 impl Combination {
     pub const LIVENESS: &str = "liveness";
     pub const DEEP: &str = "deep";
-    /// The search records the features and the fault that a run has used in a 64-bit mask. Each
-    /// takes at least one bit, so this limit must stay below 64.
+    /// Must stay below 64, because the search tracks a run's features and fault in a 64-bit mask.
     pub const FEATURES_MAX: usize = 48;
 
     pub fn features(self) -> impl Iterator<Item = usize> + Clone {
@@ -32,8 +31,8 @@ impl Combination {
         self
     }
 
-    /// Whether `self` has the same fault as `other`, and all of its features. If `other` checks
-    /// liveness, `self` must check liveness too.
+    /// True if `self` has the fault and all the features of `other`. If `other` checks liveness,
+    /// `self` must check liveness too.
     pub fn covers(self, other: Self) -> bool {
         self.features & other.features == other.features
             && self.fault == other.fault

@@ -11,10 +11,10 @@ use crate::reports::listed::UsageError;
 use crate::search::Search;
 use crate::search::together::Sign;
 
-/// The values of each flag. A flag that may be repeated can have several.
+/// Maps each flag to its values. Only a repeatable flag can have several values.
 type Flags = BTreeMap<&'static str, Vec<&'static str>>;
 
-/// A named set of flags that enables a feature, enables a fault, or raises the bounds (a *size*).
+/// A named set of flags. The flags enable a feature, enable a fault, or raise the model's bounds.
 pub struct Item {
     pub name: &'static str,
     flags: Flags,
@@ -44,7 +44,7 @@ pub struct Declaration {
     pub searches: Vec<(&'static str, Search)>,
     /// The search algorithm of the generated instances. `None` means the full search.
     pub generated_search: Option<Search>,
-    /// The state limit for one generated instance, without `--deep`.
+    /// The state limit for one generated instance of the default test tier (not `--deep`).
     pub instance_states_max: usize,
     /// The state budget for one column of the coverage matrix (one fault, with either safety or
     /// liveness). Once the budget is spent, the generator adds only required instances.
@@ -170,8 +170,8 @@ impl Declaration {
         features.chain(combination.fault.map(|at| &self.faults[at]))
     }
 
-    /// Returns the tests that detect the combination's features and fault. A run exercises the
-    /// combination if each test accepts some step of the run.
+    /// Returns step predicates that detect the combination's features and fault. A run exercises
+    /// the combination if each predicate holds for some step of the run.
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)
@@ -186,7 +186,7 @@ impl Declaration {
     ///
     /// # Errors
     ///
-    /// If a `never` line forbids the combination, or if two features disagree on a flag.
+    /// If the declaration forbids the combination (`never`), or if two features disagree on a flag.
     pub fn flags(
         &self,
         combination: Combination,

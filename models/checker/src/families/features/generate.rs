@@ -78,8 +78,8 @@ pub fn generate(
     Ok(array)
 }
 
-/// True if a default instance must cover `cell`. Each single feature must be covered with every
-/// fault. Each pair of features must be covered only for safety, without a fault.
+/// True if a default instance must cover the combination `cell`. A single feature is required with
+/// every fault. A pair of features is required only in a fault-free safety check.
 pub fn is_required(cell: Combination) -> bool {
     cell.features().count() == 1 || cell.fault.is_none() && !cell.is_live
 }
@@ -129,8 +129,8 @@ impl Column<'_> {
         }
     }
 
-    /// Finds and records the smallest instance size at which one run uses all features of `cell`.
-    /// Returns `false` if no such size is found, or if `cell` has no valid instance.
+    /// Finds and records the smallest bounds that let a single run use all features of `cell`.
+    /// Returns `false` if none are found, or if `cell` has no valid instance.
     fn find_size(&mut self, cell: Combination) -> bool {
         let Ok((least, ..)) = self.matrix().deep_instance(cell) else {
             return false;
@@ -206,8 +206,8 @@ impl Column<'_> {
         }
     }
 
-    /// Returns the smallest instance that covers `cell`, and its state count. If `cell` is required
-    /// but gives `Trial::Unsuitable`, this tries adding one feature, such as a third process.
+    /// Returns the smallest instance that covers `cell`, and its state count. A required `cell`
+    /// that is `Unsuitable` on its own is retried with one more feature, such as a third process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR

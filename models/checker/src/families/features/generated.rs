@@ -13,10 +13,10 @@ use crate::reports::report::{Engine, Outcome, PropertyReport};
 use crate::search::Settings;
 use crate::search::together::Sign;
 
-/// The name of the property that every generated instance has.
+/// The name of a reachability property that is added to every generated instance.
 pub const TOGETHER: &str = "the features and the fault occur together in one run";
 
-/// The state limit of the search for a run in which the features occur together.
+/// The search for a witness of `TOGETHER` visits at most this many states.
 pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
 
 /// An instance that is generated from a combination of features.
@@ -60,7 +60,7 @@ impl Generated {
             };
             Ok((generated, model))
         };
-        // Symmetry reduction skips liveness properties, so avoid it if `is_live` requests them.
+        // `is_live` requests liveness checks, which symmetry reduction would skip.
         match declaration.has_symmetry() && !combination.is_live {
             true => with(true).or_else(|_: UsageError| with(false)),
             false => with(false),
@@ -141,8 +141,8 @@ impl Generated {
         self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
     }
 
-    /// Checks the properties that are expected to hold. Then checks that some run uses all of the
-    /// instance's features and its fault ([`TOGETHER`]).
+    /// Checks the properties that are expected to hold. Then checks [`TOGETHER`]: a single run must
+    /// exercise all of the instance's features and contain the instance's fault.
     pub fn check(
         &self,
         model: &dyn AnyModel,

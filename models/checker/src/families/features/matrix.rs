@@ -13,9 +13,9 @@ const NO_LIVENESS: &str = "the model guarantees no liveness property under these
 const APART: &str = "they cannot occur together: no run has them all, at any declared size";
 const NOT_FOUND: &str = "the search gave up before it found a run in which they all occur";
 
-/// Says when a cell of the coverage matrix (a combination of features) is checked.
+/// How a combination of features (a cell of the coverage matrix) gets checked.
 pub enum Coverage {
-    /// The instance with this name checks the cell by default. `--deep` checks the cell too.
+    /// The named instance covers the cell even without `--deep`. `--deep` also checks the cell.
     Default(&'static str),
     /// Only `--deep` checks the cell.
     Deep,
@@ -75,8 +75,8 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Returns the name of the first default instance that covers `cell`. A liveness instance also
-    /// covers the matching safety cell, unless the model's `liveness` flags add assumptions.
+    /// Names the first instance that covers `cell` without `--deep`. A liveness check also counts
+    /// as a safety check, unless the model needs extra flags (assumptions) for liveness.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -96,8 +96,8 @@ impl Matrix<'_> {
     /// Names the instances that `--deep` checks. Combinations with equal flags share an instance.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Of several combinations with equal flags, only the first is kept. Visit pairs before
-        // single features and liveness before safety, so that the stronger check is kept.
+        // Deduplication keeps the first combination, so visit the stronger checks first: pairs
+        // before single features, and liveness before safety.
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

@@ -12,7 +12,7 @@ use crate::properties::{Claimed, Condition, Property};
 use crate::reports::report::Engine;
 use crate::search::Settings;
 
-/// A run takes a few steps. Each uses one of the enabled features, or is a crash.
+/// A model whose runs take a few steps. Each step is an enabled feature or a crash.
 #[derive(Args, Clone, Copy, Default, Serialize)]
 struct Steps {
     #[arg(long)]

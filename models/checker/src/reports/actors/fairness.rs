@@ -27,13 +27,12 @@ pub struct Actors<M: Model> {
     state: Arc<Projection<M::State>>,
     /// Hashes an action. Equal actions must have equal hashes.
     hash: fn(&M::Action) -> Fingerprint,
-    /// Whether the network drops messages. If this is `None`, `is_lossy` explores the model to find
-    /// out.
+    /// Whether the network drops messages. If `None`, `is_lossy` explores the model to find out.
     pub drops: Option<bool>,
 }
 
 impl<M: Checkable> Actors<M> {
-    /// Use this if the `ActorModel`'s type parameters are unknown. It relies on `Debug` output.
+    /// Inspects the model through `Debug`. Use it if the `ActorModel`'s types are unknown.
     pub fn untyped() -> Self {
         Self {
             state: Arc::new(|state| state),

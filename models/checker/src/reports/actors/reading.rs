@@ -12,7 +12,7 @@ use crate::properties::validate::steps;
 use crate::properties::{Checkable, Run};
 use crate::reports::words::words;
 
-/// The `Debug` output of one of the model's own values, on one line.
+/// The `Debug` output of a user-defined value, such as a message, on one line.
 #[derive(Clone, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Text(String);
 
@@ -324,7 +324,7 @@ fn network(text: &str) -> (Network, Vec<Envelope>) {
     (network, in_flight)
 }
 
-/// Parses an entry `Envelope { .. }: count` of a network without duplication.
+/// Parses one entry of a non-duplicating network: `Envelope { .. }: count`.
 fn copies(entry: &str) -> Vec<Envelope> {
     let (key, count) = entry.rsplit_once(": ").expect("a map has keys and values");
     vec![envelope(key); count.parse().expect("the value is a count")]

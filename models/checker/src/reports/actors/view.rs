@@ -24,13 +24,11 @@ pub struct ActorView<M: Model> {
 
 /// Describes parsed states and actions in words. It does not depend on the model's type.
 struct Narrator {
-    /// The actors' names, indexed by id. Extra entries name message endpoints that are not actors.
     names: Vec<String>,
 }
 
 impl<M: Checkable> ActorView<M> {
-    /// Creates a view. `given` overrides the names of the first actors. The remaining actors keep
-    /// their names from the model.
+    /// `given[i]`, if present, overrides the name of actor `i`.
     pub fn new(model: &M, given: &[String]) -> Self {
         let own = model.init_states().into_iter().next().map(|initial| {
             let count = State::read(&initial).actors.len();
@@ -114,8 +112,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 }
 
-/// Whether `step` is a crash or a message loss. This function matches on the action's text, which
-/// must not have a time prefix such as "at 5 ms".
+/// True for a crash and for a message loss. The test reads the text of `step.action`, which must
+/// not have a time prefix such as "at 5 ms".
 pub fn is_fault(step: &StepReport) -> bool {
     step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
 }
@@ -266,7 +264,7 @@ impl Narrator {
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
-            // Omit the timers if the actor has `expiries`, because its panel already lists those.
+            // If the timers have expiry times, the actor's panel already lists them.
             let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
             scene.timers.extend(timers.map(fires));
         }

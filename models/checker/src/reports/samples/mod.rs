@@ -15,7 +15,7 @@ mod plot;
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct SampleReport {
-    /// The number of runs per liveness property and starting condition.
+    /// The number of runs sampled for each entry of `distributions`.
     pub runs: u32,
     /// The seed of the first run.
     pub seed: u64,
@@ -25,9 +25,9 @@ pub struct SampleReport {
     pub seconds: f64,
     /// Why the sampling ended early.
     pub stopped: Option<String>,
-    /// The message and the seed, if the model has panicked.
+    /// If the model has panicked, the panic message and the seed of the run.
     pub panic: Option<String>,
-    /// One distribution per liveness property and starting condition.
+    /// The times to reach each liveness goal, with one entry for each way in which runs begin.
     pub distributions: Vec<Distribution>,
     /// The results for the invariants and the reachability properties.
     pub observations: Vec<Observation>,
@@ -49,7 +49,7 @@ pub struct Observation {
     pub expected: bool,
     /// The seed of a run that violated the invariant or satisfied the reachability property.
     pub seed: Option<u64>,
-    /// The run with that seed, if its result is unexpected.
+    /// The run for `seed`. It is present only if the property's result is unexpected.
     pub counterexample: Option<RunReport>,
 }
 
@@ -67,7 +67,7 @@ pub struct Distribution {
     pub down: usize,
     /// The number of measured runs. A run is ignored if its goal was true throughout.
     pub runs: usize,
-    /// The number of runs that did not reach the goal within the horizon.
+    /// The number of runs that did not reach the goal within the limit on simulated time.
     pub stuck: usize,
     /// The mean.
     #[serde(serialize_with = "in_milliseconds")]
@@ -81,9 +81,9 @@ pub struct Distribution {
     /// The longest time.
     #[serde(serialize_with = "in_milliseconds")]
     pub max: Option<Duration>,
-    /// The percentage of runs that must meet the deadline `within`, if there is one.
+    /// The percentage of runs that must reach the goal by the deadline. `None` without a deadline.
     pub percent: Option<f64>,
-    /// The deadline for `percent` of the runs.
+    /// The deadline for reaching the goal.
     #[serde(serialize_with = "in_milliseconds")]
     pub within: Option<Duration>,
     /// Whether the deadline is met, with 95% confidence. `None` if there are too few runs to tell.
@@ -136,7 +136,7 @@ impl Distribution {
         }
     }
 
-    /// The overall result. If no quantile is required, a stuck run leaves the result undecided.
+    /// The overall result. Without a deadline, it is undecided if a run did not reach the goal.
     pub fn outcome(&self) -> Outcome {
         match self.is_met {
             Some(true) => Outcome::AsExpected,

@@ -1,9 +1,9 @@
 //! Lays out a [`Sequence`] and draws it as SVG.
 //!
-//! A *lane* is the vertical lifeline of a process. A *beat* is a horizontal band with the events of
-//! one process at one moment. The lanes share the diagram's width. Each beat has its own rows, so
-//! texts never overlap. Text goes on the side of its lane that has more space, and wraps if
-//! necessary. Arrows pass behind the text.
+//! A *lane* is the vertical lifeline of a process. A *beat* is a row with the events of one process
+//! at one moment. The lanes share the diagram's width. Rows are stacked, so texts never overlap.
+//! Text goes on the side of its lane that has more space, and wraps if necessary. Arrows pass
+//! behind the text.
 
 use crate::reports::shown::Colours;
 use crate::reports::svg::Svg;
@@ -27,7 +27,7 @@ const FIRST: i32 = 50;
 const SIDE: i32 = 12;
 /// The gap between a lane and its text.
 const INDENT: i32 = 14;
-/// The gap between a lane and text that follows an icon.
+/// Like `INDENT`, but leaves space for an icon before the text.
 const INDENT_SHAPE: i32 = 28;
 const WIDTH_MIN: i32 = 320;
 /// The minimum width of a line of text, in characters.
@@ -161,7 +161,6 @@ impl<'a> Layout<'a> {
         wrapped(&turning_point.text(), room.unsigned_abs() as usize)
     }
 
-    /// Whether the text of a lane is on its left.
     fn is_left(&self, lane: usize) -> bool {
         self.lanes[lane] > (self.width + APPLICATION) / 2
     }
@@ -391,7 +390,6 @@ fn draw_flight(svg: &mut Svg, layout: &Layout<'_>, flight: &Flight) {
     svg.close("g");
 }
 
-/// Draws a line of text beside a lane, after the icon for its kind.
 fn draw_line(svg: &mut Svg, lane: i32, is_left: bool, placed: &Placed<'_>) {
     let Placed { line, texts, at } = placed;
     let side = if is_left { -1 } else { 1 };
@@ -456,8 +454,7 @@ fn held_back(svg: &mut Svg, (x, y): Point) {
     );
 }
 
-/// Returns the CSS classes for the icon and the text of an output to the application. Commits are
-/// green, and aborts are red.
+/// The CSS classes of a process's output, as `(icon, text)`. Commits are green, and aborts are red.
 fn told(text: &str) -> (&'static str, &'static str) {
     if text.contains("Commit") {
         ("quorate-commit", "quorate-commit-text")

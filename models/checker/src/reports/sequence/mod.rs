@@ -65,7 +65,7 @@ pub enum Mark {
     Recovery,
 }
 
-/// A line of text beside a lane.
+/// A line of text beside a process's lifeline.
 #[derive(Debug)]
 pub struct Line {
     pub kind: LineKind,

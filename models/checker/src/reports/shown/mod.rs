@@ -47,14 +47,14 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         None
     }
 
-    /// Whether `action` would disrupt a healthy system, as a false timeout or a request to abort
-    /// does. The Explorer's Play button avoids such actions unless fault injection is on.
+    /// Whether `action` would disrupt a healthy system. Examples are a premature timeout and an
+    /// abort request. The Explorer's Play button avoids such actions unless fault injection is on.
     fn is_disruptive(&self, _model: &M, _state: &M::State, _action: &M::Action) -> bool {
         false
     }
 
-    /// Returns a sentence that names the limit that the state has reached, if any. This is for
-    /// *free play*, the Explorer mode that lifts most of a model's bounds.
+    /// If the state has reached a bound of the model, returns a sentence that names the bound. The
+    /// Explorer shows it in *free play*, a mode that lifts most bounds.
     fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
         None
     }
@@ -155,7 +155,7 @@ impl Panel {
         }
     }
 
-    /// Adds a fact.
+    /// Adds a named value to the panel.
     #[must_use]
     pub fn with(mut self, fact: Fact) -> Self {
         self.facts.push(fact);
@@ -185,7 +185,7 @@ impl Fact {
         }
     }
 
-    /// Sets the explanation of the fact's name.
+    /// Sets the text that explains `name`.
     #[must_use]
     pub fn meaning(self, meaning: &'static str) -> Self {
         Self { meaning, ..self }
@@ -222,14 +222,14 @@ pub enum Value {
     Words(String),
     /// Several lines of text.
     Lines(Vec<String>),
-    /// A value with its parts.
+    /// A nested value, such as a struct or a map.
     Tree(Tree),
     /// A replicated log.
     Log(Log),
 }
 
 impl Value {
-    /// Converts a value's `Debug` output. Plain text is split into lines at semicolons or commas.
+    /// Parses the `Debug` output of `value`. Splits plain text into lines at semicolons or commas.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
         Self::of_tree(Tree::of(value))
     }
@@ -313,7 +313,7 @@ pub struct LogEntry {
 pub struct Mark {
     /// The index.
     pub index: u64,
-    /// The name. If it ends with a process in brackets, as in `nextIndex[server 2]`, the Explorer
-    /// shows the index beside that process's log.
+    /// The label. It may end with a process in brackets, as in `nextIndex[server 2]`. The Explorer
+    /// then shows the mark beside that process's log.
     pub name: String,
 }

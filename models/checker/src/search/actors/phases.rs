@@ -1,5 +1,5 @@
-//! Alternates between the searches before and after stabilisation (the two *phases*), so that a
-//! shallow liveness violation is found early.
+//! Alternates between two *phases*, so that a shallow liveness violation is found early. `prefix`
+//! explores the pre-stabilisation states, and `stable` explores the post-stabilisation states.
 //!
 //! The phases switch at fixed state counts, so the results do not depend on the number of threads.
 //! There are two exceptions. A hash collision can change which run is reported. A search that stops
@@ -21,8 +21,8 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// The second phase runs each time the number of expanded states doubles. Above this many states,
-/// the factor is [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
+/// `catch_up` runs each time the number of expanded states doubles. From this many states on, the
+/// number must grow by [`LATER_FACTOR`] instead, because large sorted batches run faster.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
@@ -48,12 +48,12 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// How many states in `prefix.firsts` have been passed to `stable` as starting points.
+    /// How many of the states found by `prefix` have been passed to `stable` as starting points.
     visited: usize,
     witnessed: Mask,
     /// The properties whose search is complete.
     complete: Mask,
-    /// The reason, if any, why assuming an empty network at stabilisation could miss some runs.
+    /// `stable` starts from an empty network. If that could miss runs, this field says why.
     refusal: Option<String>,
 }
 
@@ -158,7 +158,7 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Runs the second phase from the states that the first phase has added to `prefix.firsts`.
+    /// Explores the post-stabilisation runs from each state that is new since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,

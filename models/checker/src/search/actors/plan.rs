@@ -28,8 +28,8 @@ pub struct Down {
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// There is no goal to reach. The search only checks that deliveries terminate and, if
-    /// requested, that the safety properties hold.
+    /// A placeholder with no liveness condition. The search checks only that the network always
+    /// drains and, if requested, that the safety properties hold.
     DeliveriesEnd,
 }
 
@@ -54,7 +54,7 @@ pub struct Goal {
 }
 
 impl Goal {
-    /// Returns a copy that covers the same runs, but has no goal to reach.
+    /// Returns a copy without the liveness condition and the deadline. It allows the same runs.
     pub fn never_due(&self) -> Self {
         Self {
             kind: Kind::DeliveriesEnd,
@@ -64,7 +64,7 @@ impl Goal {
     }
 }
 
-/// The description of a check. Unless noted otherwise, a mask has a bit for each selected property.
+/// A type-erased check. Unless noted otherwise, bit `i` of a mask stands for selected property `i`.
 #[derive(Clone)]
 pub struct Plan {
     pub properties: Properties,
@@ -77,21 +77,21 @@ pub struct Plan {
     /// The safety properties that are checked both before and after stabilisation.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// True if the timed search discards `spent` (permanently ignored) messages during an exchange,
-    /// which is the sequence of deliveries between two timeouts.
+    /// True if the search discards obsolete messages while it explores the deliveries between two
+    /// timeouts. This requires timer durations and a `spent` predicate.
     pub forgets_in_exchanges: bool,
     /// True if the user declared that the model's predicates ignore the network (`ignore_network`).
     pub is_declared: bool,
-    /// The leads-to properties. The bits of this mask index the model's liveness properties.
+    /// The leads-to properties. Bit `i` stands for the model's liveness property `i`.
     pub leads_to: Mask,
     /// The sets of crashed actors that the selected liveness properties tolerate. Set 0 is empty.
     pub downs: Vec<Down>,
-    /// Like `downs`, but for checking safety after stabilisation. Unselected liveness properties
-    /// contribute their sets too. In `Down::properties`, all properties without a client share one
-    /// bit, whose index is that of the last entry of `goals`.
+    /// Like `downs`, but for checking safety after stabilisation. It covers all liveness
+    /// properties, selected or not. Here, bit `i` of `Down::properties` stands for `goals[i]`.
+    /// Properties that declare no client all use the bit of the last goal.
     pub safety_downs: Vec<Down>,
-    /// One entry per liveness property, then one of `Kind::DeliveriesEnd`. Empty if timers have no
-    /// durations.
+    /// One entry per liveness property, plus a final `Kind::DeliveriesEnd` entry. Empty if timers
+    /// have no durations.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }
@@ -127,8 +127,8 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Lists the distinct sets of down actors, each with the properties that tolerate it. Each input
-/// item is a property's index and the sets that this property tolerates.
+/// Inverts `properties`, which pairs each property's index with the sets of crashed actors that it
+/// tolerates. The result has one entry per distinct set.
 fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),
@@ -257,7 +257,7 @@ impl Plan {
         })
     }
 
-    /// Whether the search ends once the properties in `witnessed` have witnesses.
+    /// True if the search can stop. `witnessed` holds the properties that have a witness so far.
     pub fn is_ended_by(&self, witnessed: Mask, settings: &Settings<'_>) -> bool {
         let wanted = mask(
             self.methods

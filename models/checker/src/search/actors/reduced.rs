@@ -23,7 +23,7 @@ use crate::search::Settings;
 use crate::search::explore::panic_message;
 use crate::search::synchronous::each;
 
-/// Receives the verdicts that are known while the search goes on.
+/// A callback that receives verdicts before the search ends.
 pub type Early<'a, M> = Option<&'a dyn Fn(Reduced<M>)>;
 
 /// Turns a search result into verdicts. Fails if a run that was found does not replay on the model.

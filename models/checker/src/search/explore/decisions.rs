@@ -32,7 +32,7 @@ pub(super) struct Decision {
     pub lasso: Option<Lasso>,
     /// Whether unexplored states could violate the property.
     pub is_open: bool,
-    /// The shortest path that reaches a bound before the goal is met.
+    /// The shortest path on which the model hits one of its bounds before the goal holds.
     pub to_bound: Option<Vec<Number>>,
     /// Whether the property holds vacuously.
     pub is_vacuous: bool,
@@ -115,8 +115,7 @@ impl Search<'_> {
         }
     }
 
-    /// Decides all liveness properties in parallel, with one `(property, case)` pair as the unit of
-    /// work. Returns the findings and the peak memory use in bytes.
+    /// Decides all liveness properties in parallel. Also returns the peak memory use in bytes.
     fn decide_all(&self, explored: &Explored, end: End) -> (HashMap<Case, Finding>, usize) {
         let classes = self.classes.settled(&self.strengths);
         let space = Space {
@@ -156,8 +155,8 @@ impl Search<'_> {
         )
     }
 
-    /// Collects the sets of states that are needed to decide one `Case`. Returns `None` if the
-    /// search did not record them, because `stop_at` names another property.
+    /// Collects the states that satisfy the goal, trigger and bound of a liveness property. Returns
+    /// `None` if the search did not record them, because `stop_at` names another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

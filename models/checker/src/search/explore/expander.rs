@@ -24,7 +24,6 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     model: &'a M,
     steppers: Vec<Mutex<S>>,
     frontier: Frontier<S::Word>,
-    /// The frontier of the next level.
     next: Frontier<S::Word>,
 }
 
@@ -61,13 +60,13 @@ struct Expanded {
     /// The state's index in the chunk.
     at: usize,
     number: Number,
-    /// The end of the state's successors in the batch's list.
+    /// The index in `successors.list` just past this state's last successor.
     end: usize,
-    /// Whether all of the state's actions were taken without a panic.
+    /// False if the model panicked while this state was expanded.
     is_complete: bool,
 }
 
-/// The state of a worker during one level.
+/// One thread's working data for one breadth-first level.
 struct Worker<'a, M: Model, S: Stepper<M>> {
     search: &'a Search<'a>,
     stepper: MutexGuard<'a, S>,
@@ -249,7 +248,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         result.is_ok()
     }
 
-    /// Visits the successors of `state`. They start at index `begin` of the batch's list.
+    /// Visits the successors of `state`, which start at `successors.list[begin]`.
     fn visit_all(
         &mut self,
         state: &[S::Word],

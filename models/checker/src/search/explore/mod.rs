@@ -36,7 +36,7 @@ use verdicts::Replay;
 const CHUNK: usize = 512;
 
 /// Like [`explore`](crate::explore()), but a custom `Stepper` generates the successors. It must
-/// produce the same steps and witnesses as `model`, because each witness is replayed on `model`.
+/// agree with `model` on steps and properties, because each reported run is replayed on `model`.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
     model: &M,
@@ -100,9 +100,9 @@ struct ClaimOutline {
     temporal: Option<Temporal>,
     cases: usize,
     has_bound: bool,
-    /// Whether the search stops when the property has a witness.
+    /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// `Some(property.expected)` if a witness refutes the property. `None` for reachability.
+    /// Whether the property is expected to hold. `None` for a reachability property.
     refutes: Option<bool>,
 }
 
@@ -170,7 +170,7 @@ struct Caught {
 enum Place {
     /// While listing the initial states (`None`), or checking the initial state with this index.
     Initial(Option<usize>),
-    /// While expanding this state. The `usize` counts its actions tried so far.
+    /// While expanding this state, after starting this many of its actions.
     Expanding(Number, usize),
 }
 
@@ -193,7 +193,7 @@ trait Expands: Sync {
     fn expand(&self, worker: usize, level: &Level) -> Part;
 }
 
-/// The state of a search that all workers share.
+/// The search state, which all workers share.
 struct Search<'a> {
     claims: Vec<ClaimOutline>,
     strengths: Vec<Strength>,
@@ -408,8 +408,8 @@ impl<'a> Search<'a> {
         level
     }
 
-    /// Stops checking the properties that have a witness, because later witnesses would be longer.
-    /// Returns whether one of these properties ends the search.
+    /// Stops checking each property that has an example or a counterexample, because later ones
+    /// would be longer. Returns true if such a property has `ends_search` set.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
         for (index, claim) in self.claims.iter().enumerate() {
@@ -422,14 +422,13 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// Whether every property has a witness. The symmetry check is exempt, because witnesses are
-    /// real runs even if the declared symmetry is wrong.
+    /// Whether every property has an example or a counterexample. `SYMMETRIC` need not be decided,
+    /// because those runs are real even if the declared symmetry is wrong.
     fn is_decided(&self) -> bool {
         let mut found = self.claims.iter().zip(&self.found);
         found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
     }
 
-    /// Returns the indexes of the non-liveness properties that still have no witness.
     fn open_properties(&self) -> Vec<usize> {
         let is_open = |index: &usize| {
             self.claims[*index].temporal.is_none() && !self.found[*index].load(Ordering::Relaxed)

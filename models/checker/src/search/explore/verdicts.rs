@@ -122,7 +122,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         }
     }
 
-    /// Reconstructs the run to a panic, without repeating the call that panicked.
+    /// Rebuilds the run that led to a panic, without repeating the call that panicked.
     fn panic(&self, Caught { place, message }: Caught, explored: &Explored) -> Panic<M> {
         let (run, action) = match place {
             Place::Initial(index) => {
@@ -230,8 +230,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // Some searches check step properties on an action without a next state, treating it as
-            // a stuttering step. Try such actions too.
+            // Some searches treat an action that has no next state as a stuttering step, and check
+            // step properties on that step. Try such actions too.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;

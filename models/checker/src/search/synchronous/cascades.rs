@@ -61,7 +61,7 @@ fn component_of(edges: impl Iterator<Item = [usize; 2]>) -> HashMap<usize, usize
     members.collect()
 }
 
-/// Looks for a message whose delivery may cause it to be sent again, forever.
+/// Looks for a message that may cause itself to be resent forever.
 fn endless(mut processes: Vec<Vec<&Reaction>>) -> Option<usize> {
     loop {
         let causes = (processes.iter().flatten())
@@ -111,8 +111,8 @@ fn by_component<'a>(reactions: &[&'a Reaction]) -> Vec<Vec<&'a Reaction>> {
 }
 
 impl Cascades {
-    /// Builds the detector for `states` local states. For the test to be sound, `reactions` must
-    /// include every delivery that is possible in a reachable state.
+    /// `states` is the number of local states. For soundness, `reactions` must include every
+    /// delivery that is possible in a reachable state.
     pub fn new(states: usize, reactions: &[Reaction]) -> Self {
         let mut successors = vec![Vec::new(); states];
         for Reaction { states, .. } in reactions {

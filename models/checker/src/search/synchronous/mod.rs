@@ -36,7 +36,7 @@ pub fn each(mut mask: Mask) -> impl Iterator<Item = usize> {
 /// Why a search was abandoned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Stop {
-    /// A run exceeded a limit on its length or on the messages in flight, and may grow forever.
+    /// A run has too many steps or too many messages in flight, and may grow forever.
     Grows,
     /// The time or the memory is used up, or the user has interrupted.
     Limit,
@@ -57,8 +57,8 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns.
-/// Timeouts inside a cycle are not counted if they are subject to fairness (have a [`Class`]).
+/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns. A
+/// timeout inside a cycle is not counted if it has a fairness [`Class`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -133,7 +133,7 @@ impl SynchronousSearch {
     ///
     /// # Errors
     ///
-    /// Returns the reason and the current run if the search is abandoned. It cannot be resumed.
+    /// If the search stops early, returns the reason and the current run. The search cannot resume.
     pub fn visit(
         &mut self,
         start: Node,
@@ -206,9 +206,9 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Computes the longest wait for the goal of `property`, over the runs from the states in
-    /// `members`. These states must be sorted and strongly connected. The waits of their successors
-    /// must already be known.
+    /// Computes the longest wait for the goal of `property`, starting from any state in `members`.
+    /// `members` must be sorted and strongly connected. The wait from each successor outside
+    /// `members` must already be known.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -227,8 +227,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // The members form a cycle with a timeout that has no fairness class. A run can repeat that
-        // cycle any number of times before it moves on, so the wait is unbounded.
+        // If `is_endless`, a cycle contains a timeout that fairness does not constrain. A run can
+        // repeat that cycle any number of times, so the wait is unbounded.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

@@ -31,7 +31,7 @@ pub(crate) const CONFORMANCE: [&str; 2] = [
 /// in sync with `checks/titles.txt`.
 const SAMPLED: u128 = 64;
 
-/// Adds the properties that compare `checked` with `actors`, which wraps a copy of the same system.
+/// Adds properties that compare `checked` with `actors`. Both must model the same system.
 pub(crate) fn conform<P, A>(checked: &mut Claimed<System<P, A>>, actors: ActorSystem<P, A>)
 where
     P: Protocol<State: Send + Sync, Durable: Sync> + Send + Sync + 'static,

@@ -98,7 +98,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Outside<P> for Commands
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> Member<P, A> {
-    /// Steps a process, and returns it with its outputs.
     fn step(
         &self,
         mut driver: Driver<P>,

@@ -35,7 +35,7 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 ///
 /// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
 ///   them. A request reaches an actor as a timeout.
-/// * The environment's bounds on crashes, drops, partitions and timers disable actions.
+/// * Actions are disabled if they exceed the limits on crashes, drops, partitions or timers.
 /// * The network loses surplus copies, obsolete messages, and messages of a crashing sender.
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
@@ -243,8 +243,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Action<P>>) {
         let (environment, history) = (self.system.environment(), &state.history.0);
-        // Combine the actions of both models. Only the `System` knows about requests, accurate
-        // timers, partitions, and the messages that a crash may lose.
+        // Merge the `System`'s actions (`assumed`) with the `ActorModel`'s (`offered`). Only the
+        // `System` knows about requests, accurate timers, partitions, and message loss in a crash.
         let (mut assumed, mut offered) = (Vec::new(), Vec::new());
         self.system.actions(history, &mut assumed);
         self.actors.actions(state, &mut offered);

@@ -66,7 +66,7 @@ fn method(outline: &Outline) -> Result<Method, Declined> {
         _ if !is_opaque => Ok(Method::Decided(scope)),
         _ if outline.expects_witness() => Ok(Method::Witnessed),
         // Assume that the property ignores the network, and hide the network from it. If the
-        // property does read the network, the search notices and declines subsumption.
+        // property does read the network, the checker falls back to the full search.
         Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
         Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
             "'{name}' is a step property without a scope"

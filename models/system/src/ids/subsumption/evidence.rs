@@ -17,8 +17,8 @@ use crate::ids::{Action, Id, IdSystem, Message, Scratch};
 struct Opaque {
     index: usize,
     is_of_steps: bool,
-    /// Whether the property has ever read the network. Until then, it is evaluated on states
-    /// without messages, which are cheaper to build.
+    /// Set when the property first reads the network. While this is false, the property is
+    /// evaluated on states without messages, which are cheaper to build.
     reads_network: bool,
 }
 
@@ -29,7 +29,7 @@ pub struct Evidence<'a> {
     /// The index of the property that checks symmetry on sampled states.
     sampled: Option<usize>,
     messages: Vec<(Message, u32)>,
-    /// The properties for which a witness was found since the caller last emptied this list.
+    /// The properties with a new example or counterexample. The caller empties this list.
     pub witnessed: Vec<usize>,
 }
 
@@ -97,11 +97,10 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// Whether stuttering steps must be checked. They must once any step has violated a *promise*
-    /// (an assertion about one call of `Protocol::step`).
+    /// True if stuttering steps must be checked, because an assertion on `Protocol::step` failed.
     ///
-    /// `Opaque` step properties can safely miss these steps. If such a property gets no witness
-    /// here, the full search decides it.
+    /// `Opaque` step properties can safely skip stuttering steps. If this search finds no example
+    /// or counterexample for such a property, the search without subsumption decides it.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -112,7 +111,7 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the `Opaque` state properties. `tuple` is the state without its `messages`.
+    /// Evaluates the state properties that cannot be cached. `tuple` is the state minus `messages`.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -135,7 +134,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on `action`, which leads from state `tuple` to state `next`.
+    /// Evaluates the step properties on `action`. The states `tuple` and `next` omit the messages.
     #[inline]
     pub fn step(
         &mut self,

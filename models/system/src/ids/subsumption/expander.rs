@@ -30,14 +30,14 @@ const COMPARE_EVERY: Number = 1024;
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
-    /// `(p, n)` means that process `p` just stepped, and that the first `n` messages come from the
-    /// parent state. [`Steps::close`] uses this to skip deliveries that it tried in the parent, so
-    /// it must already have run on the parent.
+    /// `(p, n)`: a step of process `p` produced this state, and the first `n` messages come from
+    /// the parent state. [`Steps::close`] skips the deliveries that it already tried in the parent.
+    /// The caller must therefore have called `close` on the parent.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// A callback that receives a successor, the actions that lead to it, and whether to store it.
-/// After a crash that no other process can notice, the successor is checked but not stored.
+/// Receives a successor, the actions that lead to it, and a flag that says whether to store it. The
+/// flag is false after a crash that no other process can notice.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -52,10 +52,10 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Maps the hash of a `Split::tuple` to its canonicalising permutation and its canonical hash.
-    /// There is no entry if several permutations give the canonical form.
+    /// Caches canonicalisation as `hash of Split::tuple -> (permutation, canonical hash)`. There is
+    /// no entry if several permutations give the canonical form.
     orbits: Cache<(usize, Key)>,
-    /// A pool of buffers for reuse.
+    /// Reusable buffers.
     spare: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
 }
@@ -129,8 +129,8 @@ impl<'a> Expander<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// Moves the messages of `state` into a separate list, except those that
-    /// `Application::is_recorded` selects.
+    /// Moves the in-flight messages of `state` into a separate list. A message stays in the state
+    /// if `Application::is_recorded` is true for it.
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
@@ -158,8 +158,8 @@ impl<'a> Steps<'a> {
     }
 
     /// Evaluates the properties on a stored state. For a sample of the states, also evaluates them
-    /// on permuted copies. This detects an asymmetric property, because an example or
-    /// counterexample that exists only in a copy fails to replay.
+    /// on permuted copies, to detect an asymmetric property. Such a property gives a witness that
+    /// exists only in a copy, so replaying the witness fails.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -182,8 +182,7 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors of a state. Skips the steps that only add to `messages`, because
-    /// `close` takes those.
+    /// Visits the successors of a state. Steps that only add messages are left to `close`.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -256,8 +255,8 @@ impl<'a> Steps<'a> {
         actions.clear();
         system.faults(&down.tuple, &mut actions);
         for &action in &actions {
-            // Explore a recovery only after a single crash. Recovering after two crashes reaches
-            // the same states as recovering between them.
+            // Explore a recovery only if `crashes` has one entry. "Crash A, crash B, recover A"
+            // reaches the same states as "crash A, recover A, crash B".
             let follows = match action {
                 Action::Recover(id) => crashes.len() == 1 && crashes[0].process() == Some(id),
                 _ => matches!(action, Action::Crash(..)),
@@ -277,8 +276,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Applies `action`, writes the successor to `next`, and evaluates the step properties. If
-    /// `next.tuple` equals `tuple`, returns `false` and leaves `next.messages` stale.
+    /// Applies `action`, writes the successor to `next`, and evaluates the step properties. Returns
+    /// `false` if the action leaves `tuple` unchanged. In that case `next.messages` is not updated.
     #[inline]
     fn step(
         &mut self,
@@ -320,8 +319,7 @@ impl<'a> Steps<'a> {
         true
     }
 
-    /// Applies `action` to `tuple`, and writes the result to `next`. Returns all messages that the
-    /// action sends.
+    /// Applies `action` to a `Split::tuple`, writing to `next`. Returns all messages sent.
     #[inline]
     fn step_tuple<'s>(
         &mut self,
@@ -335,8 +333,7 @@ impl<'a> Steps<'a> {
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
-    /// Whether a newly sent message belongs in `Split::messages`. Lost and obsolete (spent)
-    /// messages are dropped. Those with `is_recorded` set go into `Split::tuple` instead.
+    /// Whether a new message goes into `Split::messages`. Recorded messages go into `Split::tuple`.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
         let facts = *self.catalogue.facts(id);
@@ -398,7 +395,7 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// The canonical form of `tuple` under symmetry, and the permutations that produce it.
+    /// Canonicalises under symmetry. Also returns every permutation that gives the canonical form.
     #[inline]
     fn canonical(&self, system: &IdSystem<'_>, tuple: &[Id]) -> (State, Smallest) {
         let mut canonical = State::from_slice(tuple);

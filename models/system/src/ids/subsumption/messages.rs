@@ -16,15 +16,15 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 pub struct Facts<'a> {
     pub message: Message,
     pub hash: u64,
-    /// The message's index among the known messages to its receiver. `link_slot` is its index among
-    /// the known messages on its link.
+    /// The message's index among the known messages to its receiver.
     inbox_slot: u32,
+    /// The message's index among the known messages on its link.
     pub link_slot: u32,
     /// Whether the message is removed as soon as it is sent.
     pub is_lost: bool,
     /// Whether properties may depend on the message's absence (`Application::is_recorded`).
     pub is_recorded: bool,
-    /// Two states can be merged only if their messages have the same set of keys.
+    /// The `Application::merge_key`. Two states merge only if they have the same set of these keys.
     key: Option<u64>,
     /// The permuted copies of the message, indexed by permutation. Filled on first use.
     forms: &'a [Id],
@@ -35,7 +35,7 @@ pub struct Facts<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies, and none has `Facts::is_recorded` set.
+    /// The receiver only sends replies, and no property depends on their absence (`is_recorded`).
     Answered,
     /// The receiver changes state, emits an output, or sends a message with `Facts::is_recorded`.
     Other,
@@ -251,7 +251,6 @@ impl MessageSets for Catalogue<'_> {
         self.marked(other) == other.len()
     }
 
-    /// Returns the union of `set` and the first of `others` that has the same `keys`.
     fn merged<'a>(
         &mut self,
         set: &[Id],

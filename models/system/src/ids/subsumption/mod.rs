@@ -43,12 +43,12 @@ const CHUNK: usize = 32;
 /// The variants of the search.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Mode {
-    /// Every kept state is reachable.
+    /// Never merges states, so every stored state is reachable.
     Exact,
-    /// As `Exact`, but the search ends when every property has a witness.
+    /// Like `Exact`, but stops once every property has an example or a counterexample.
     Confirming,
-    /// Merges states that differ only in their messages, by taking the union of the messages. Both
-    /// must have the same set of `Application::merge_key`s. A merged state may be unreachable.
+    /// Merges two states if only their messages differ, and those messages have the same set of
+    /// `Application::merge_key`s. The result has the messages of both, and may be unreachable.
     Merging,
 }
 
@@ -69,15 +69,15 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// The state limit counts this many transient (non-quiescent) states as one state. The liveness
-/// search does not store transient states, but they can dominate its running time.
+/// This many transient states (see the field `transient`) count as one towards the state limit. The
+/// liveness search does not store them, but they can dominate its running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
 #[derive(Default)]
 struct Expansion {
     candidates: Vec<Candidate>,
-    /// Pairs the index of a property with the state whose expansion found a witness.
+    /// `(property index, state)`: expanding the state found an example or a counterexample.
     witnesses: Vec<(usize, Number)>,
     generated: usize,
 }
@@ -90,8 +90,7 @@ struct Search<'a> {
     catalogue: Catalogue<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
-    /// The number of visits to transient states, which are the non-quiescent states after
-    /// stabilisation.
+    /// Counts the liveness search's visits to *transient* states: stabilised but not quiescent.
     transient: AtomicUsize,
     result: Subsumed<'a>,
 }
@@ -181,7 +180,7 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// Whether a `Mode::Exact` search should stop after a result for the property `outline`.
+/// Whether a result for one property ends a `Mode::Exact` search. `outline` describes the property.
 /// `is_witness` is true for an example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)

@@ -38,7 +38,7 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 ///
 /// # Errors
 ///
-/// If `code` reads the placeholder network or panics. The unreduced search can then trace a panic.
+/// If `code` reads the placeholder network or panics. The full search then reports the panic.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

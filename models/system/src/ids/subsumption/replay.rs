@@ -31,8 +31,8 @@ pub fn way(
     Some((initial, state, actions))
 }
 
-/// Rebuilds a run to an example or counterexample of `property`, which the search found while
-/// expanding the stored state `number`. Returns `None` if no real run confirms it.
+/// Rebuilds an example or counterexample of `property`. The search found it while expanding the
+/// stored state `number`. Returns `None` if the unreduced system cannot reproduce it.
 pub fn witness(
     subject: &dyn Subject,
     kept: &Antichains,
@@ -42,8 +42,8 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // The run may have to end with a step that only sends messages or changes nothing. `successors`
-    // omits such steps, so also try each enabled action.
+    // `successors` omits no-op steps and steps that only send messages. The run may have to end
+    // with such a step, so also try each enabled action.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))
@@ -75,8 +75,8 @@ pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRu
     }
 }
 
-/// Lists the successors of `state`, each with the actions that reach it. If the search would store
-/// a successor (`is_kept`), all steps that only add messages are applied to it first.
+/// Lists the successors of `state`, each with the actions that reach it. A successor that the
+/// search would store (`is_kept`) is saturated: it also takes every step that only adds messages.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,
@@ -105,7 +105,7 @@ fn is_node(steps: &mut Steps<'_>, system: &IdSystem<'_>, state: &Split, node: No
     candidate.key == node.key && images.any(|(summary, _)| summary.hash == node.hash)
 }
 
-/// Replays `actions`, skipping disabled ones, until they form an example or counterexample.
+/// Replays `actions` until the run is a witness of `property`. Skips disabled actions.
 fn to_witness(
     subject: &dyn Subject,
     property: usize,

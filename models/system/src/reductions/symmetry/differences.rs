@@ -79,8 +79,8 @@ where
         Ok(())
     }
 
-    /// Checks that the step from `input` to `outcome` commutes with permutation number `at`.
-    /// `other` is the process before the step, already permuted.
+    /// Checks that the permuted `input` yields the permuted `outcome`. `at` is the permutation's
+    /// index. `other` is the permuted state of the process before the step.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -155,7 +155,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that application state `id` has symmetric enabled requests and transitions.
+    /// Checks that the requests and transitions of application state `id` commute with permutation.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

@@ -1,4 +1,4 @@
-//! Stores a set of messages as one bit per message. A set has no trailing zero words.
+//! Stores a set of messages as a bit vector of `u32`s. The last `u32` is never zero.
 
 /// The position of a message's bit.
 pub type Slot = u32;

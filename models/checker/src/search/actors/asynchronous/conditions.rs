@@ -1,5 +1,5 @@
-//! Checks that the search after stabilisation may assume an initially empty network. This is sound
-//! if the messages in flight can always be delivered, and those deliveries terminate.
+//! Checks that the post-stabilisation search may start with an empty network. This is sound if the
+//! messages in flight can always be delivered, and those deliveries terminate.
 
 use foldhash::{HashMap, HashSet};
 
@@ -10,8 +10,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Checks that delivering the messages in flight at stabilisation always terminates in one of
-    /// `tuples`, the visited states without their networks. On failure, returns the reason.
+    /// Returns an explanation if a bound disables a delivery, or if deliveries may never end.
+    /// `tuples` holds the visited states without their networks.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -36,7 +36,7 @@ impl Steps {
         ))
     }
 
-    /// Returns a `Reaction` for each delivery and random choice, and for its symmetric variants.
+    /// Returns a `Reaction` for each delivery and random choice, under every symmetry permutation.
     /// Also returns the list of events that the reactions refer to by index.
     ///
     /// A step that requests a random choice is treated as if it sent the choice as a message.

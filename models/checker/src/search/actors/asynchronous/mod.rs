@@ -1,4 +1,4 @@
-//! Runs the first phase, which searches the runs before stabilisation on a duplicating network.
+//! Searches the asynchronous phase, which ends at stabilisation. The network is duplicating.
 //!
 //! | module | job |
 //! | --- | --- |

@@ -29,12 +29,12 @@ pub struct Step {
 /// The steps that a search may take.
 pub trait Space {
     fn cache(&mut self) -> &mut Cache;
-    /// The steps that receive `envelope`, or the steps that need no message if it is `None`.
+    /// The steps that receive `envelope`. For `None`, the steps that need no message.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The possible values of the history variable after step `id`.
     fn histories(&mut self, history: Id, id: StepId) -> SmallVec<[Id; 2]>;
-    /// Whether the search may forget a message, because its receiver ignores it from now on.
+    /// Whether an actor in state `local` ignores `envelope` forever, so the search may discard it.
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
 }
 
@@ -52,7 +52,7 @@ pub struct Move {
 /// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
 struct Menu {
-    /// An index into `Moves::sets`: the messages from steps whose only effect is to send.
+    /// The messages sent by steps that have no other effect, as an index into `Moves::sets`.
     answers: u32,
     moves: Range<u32>,
 }

@@ -11,9 +11,9 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 pub struct Obligations {
-    /// The sets of crashed actors under which some leads-to property must hold. The first is empty.
+    /// Each set of crashed actors that some leads-to property tolerates. `downs[0]` has no actors.
     downs: Vec<Down>,
-    /// The status of each trigger and goal, indexed by `TupleId` and OR-ed over all of `downs`.
+    /// The `Goals` masks of each `TupleId`. Each mask is the union over all entries of `downs`.
     tuples: Vec<Goals>,
     /// The properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Evaluates a new `tuple` (a state without its messages). Adds a property to `dropped` if
-    /// crashing any actor set in `downs` makes the trigger false while the goal is still false.
+    /// Evaluates a new `tuple` (a state without its messages) under each set of crashes in `downs`.
+    /// Adds a property to `dropped` if the crashes falsify its trigger while its goal stays false.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {

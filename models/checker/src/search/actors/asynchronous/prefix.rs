@@ -1,5 +1,5 @@
-//! Finds every reachable *tuple* (a state without its messages) before stabilisation, and records
-//! the first example or counterexample of each property.
+//! Searches the asynchronous phase. Finds every reachable *tuple* (a state without its messages),
+//! and records the first example or counterexample of each property.
 
 use itertools::Itertools;
 
@@ -33,7 +33,7 @@ pub struct Prefix<'a> {
     pub obligations: Obligations,
     /// The first state found for each `TupleId`, or `None` if `within_boundary` rejects it.
     pub firsts: Vec<Option<Number>>,
-    /// Whether a step is already recorded for the report, indexed as `[step][changes the history]`.
+    /// Marks the steps already recorded for the report. Inner index 1 means a changed history.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -59,8 +59,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // A guided search ignores the user's hint about obsolete (`spent`) messages. It stops
-        // early, and only a complete search can verify that hint.
+        // The user's `spent` predicate identifies obsolete messages, and only a complete search can
+        // verify it. A search guided by `distance` stops early, so it ignores the predicate.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -120,7 +120,7 @@ impl<'a> Prefix<'a> {
         self.witnessed |= shown;
     }
 
-    /// Evaluates the boundary and the properties on `self.search.tuple`, when it is first reached.
+    /// Evaluates `within_boundary` and the properties on the newly found `self.search.tuple`.
     fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
         let (is_within, shown) = cache.judge((&tuple, &[]), &[], !self.witnessed);
@@ -137,8 +137,8 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // `within_boundary` rejects this state. Pruning is sound only if that function ignores
-            // the network, and the user has not declared so. Keeping a state is always sound.
+            // `within_boundary` rejects this state, but the user has not declared `ignore_network`.
+            // Pruning is sound only if the boundary ignores the network. Keeping is always sound.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
@@ -156,8 +156,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
-            // Test `within_boundary` on the largest network so far. A model may be finite only
-            // because that function limits the network. Without this test, the search never ends.
+            // Test `within_boundary` on the largest network so far. If that function is the only
+            // limit on the network's size, the search would otherwise never end.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within

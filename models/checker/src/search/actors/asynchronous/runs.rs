@@ -48,8 +48,7 @@ impl Walk {
             .find(|it| steps.step(*it).event == event)
     }
 
-    /// Takes the enabled events and skips the others. Returns `None` if the run leaves the
-    /// boundary.
+    /// Replays `events`, skipping disabled ones. Returns `None` if a state fails `within_boundary`.
     fn of(steps: &mut Steps, events: impl Iterator<Item = Event>) -> Option<Self> {
         let mut walk = Self::new(steps);
         for event in events {
@@ -79,7 +78,7 @@ impl Walk {
         }
     }
 
-    /// Takes every step that only adds messages.
+    /// Saturates the network: takes every step whose only effect is to send new messages.
     fn close(&mut self, steps: &mut Steps) {
         let (actors, history) = (locals(&self.tuple).len(), self.tuple[HISTORY]);
         for at in 0.. {
@@ -109,7 +108,7 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// Returns a run to state `number`, followed by `last`. The search is not breadth-first, so the
+    /// Returns a run to state `number`, and appends `last`. The search is not breadth-first, so the
     /// run may have needless steps. A step is removed if `is_wanted` accepts the new final state.
     fn shortened(
         &mut self,

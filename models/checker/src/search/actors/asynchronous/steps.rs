@@ -1,4 +1,4 @@
-//! Lists the steps that the model's restrictions allow before stabilisation.
+//! Lists each actor's enabled steps in the asynchronous phase, which ends at stabilisation.
 
 use std::ops::Range;
 

@@ -2,13 +2,13 @@
 //! states and history) and a superset of the messages.
 //!
 //! * **Claim:** a search that keeps only the maximal states reaches every tuple, because a state
-//!   can take every step of the states that it subsumes. A drop leads to a subsumed state. A crash
-//!   can be postponed until just before its recovery, so the two form one step.
-//! * **Condition:** the network duplicates, so a delivery removes no message. The properties and
-//!   the boundary read neither the network nor which actors are down.
-//! * **Check:** `reduced` checks the kind of network. `plan` accepts a property only if its type
-//!   hides the network, or the user declares `ignore_network`. `prefix` tests that declaration on
-//!   empty and full networks and with actors down, which detects most wrong ones, but not all.
+//!   can take every step of the states that it subsumes. Message loss leads to a subsumed state. A
+//!   crash can be postponed until just before its recovery, so the two form one step.
+//! * **Condition:** the network may duplicate messages, so a delivery removes none. The properties
+//!   and `within_boundary` read neither the network nor which actors are down.
+//! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if its
+//!   type hides the network or the user declares `ignore_network`. `prefix.rs` detects most false
+//!   declarations, but not all, by evaluating with and without messages and with actors down.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -81,7 +81,7 @@ pub struct Subsumption {
     /// Whether states that differ only in their messages are merged into one, with the union of the
     /// messages. This over-approximates the reachable states.
     pub merges: bool,
-    /// The permutations for symmetry reduction. Each preserves the initial state, messages aside.
+    /// The permutations for symmetry reduction. Each fixes the initial local states and history.
     permutations: Permutations,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
@@ -89,8 +89,8 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// The depth at which each local state or history was first seen: one more than that of its
-    /// predecessor. Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
+    /// The depth of each local state or history: the number of changes that first led to it.
+    /// Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
     ranks: HashMap<u32, u32>,
     /// The states to expand, lowest `Antichain::rank` first. Ties go to the one with most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -103,14 +103,14 @@ pub struct Subsumption {
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that map the successor to the canonical `tuple`. `network` has already been
-    /// permuted by `least[0]`.
+    /// The permutations that put the successor in canonical form. `least[0]` has already been
+    /// applied to `tuple` and `network`.
     least: Permutations,
     image: Vec<u32>,
 }
 
 impl Subsumption {
-    /// Creates a search from the given initial state. The caller must call `keep` to store it.
+    /// Creates a search. The caller must then call `keep` to store the initial state.
     pub fn new(cache: &mut Cache, mut moves: Moves, (tuple, envelopes): (&[Id], &[Id])) -> Self {
         let mut search = Self {
             network: moves.set_of(cache, envelopes),
@@ -174,8 +174,8 @@ impl Subsumption {
         is_new
     }
 
-    /// Sets the heuristic distance of the state that `propose` last computed. The distance fills
-    /// the high bits of `rank`, so the states nearest to the target are expanded first.
+    /// Records how far the state from `propose` is estimated to be from an example or a
+    /// counterexample. Nearer states are expanded first, because this sets the high bits of `rank`.
     pub fn set_distance(&mut self, distance: u16) {
         let rank = &mut self.antichains[self.id as usize].rank;
         *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
@@ -258,7 +258,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // `close` may remove messages that their receivers ignore. If so, retest for subsumption.
+        // If `close` removed obsolete messages, a stored state may now subsume this one.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }

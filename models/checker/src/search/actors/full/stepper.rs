@@ -30,7 +30,6 @@ enum Input {
     Local(Id),
 }
 
-/// The result of a step of an actor.
 struct Outcome {
     local: Id,
     history: Id,
@@ -43,9 +42,9 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     fairness: &'a [Fairness<ActorModel<A, C, H>>],
     open: Vec<usize>,
     parts: Mirrors<A, H>,
-    /// The cached outcome for each local state, history and input. `None` means no step.
+    /// Caches steps by `(actor state, history, input)`. `None` if the model gives no successor.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
-    /// For each local state, the range of its actions in `listed`. A crash or recovery comes first.
+    /// Maps an actor state to its slice of `listed`. A crash or recovery is first in the slice.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
     classes: HashMap<Input, Option<ClassName>>,
@@ -180,7 +179,7 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         self.local_actions[local as usize].clone()
     }
 
-    /// Steps an actor. `delivered` is the position of the envelope that it receives.
+    /// Applies `input` to `actor`. For a delivery, `delivered` is the message's index in `state`.
     #[inline]
     fn step(
         &mut self,
@@ -205,7 +204,6 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
         self.report(state, input, successors);
     }
 
-    /// Reports the step from `state` to `self.next` in `successors`.
     fn report(&mut self, state: &[Id], input: Input, successors: &mut Successors<'_>) {
         if self.next == state {
             return successors.stutter();

@@ -1,5 +1,5 @@
 //! Checks liveness with timer durations, without state-space reduction. The search visits every
-//! state of the asynchronous phase. `stable::timed` checks the runs that stabilise in each of them.
+//! state of the asynchronous phase. From each state, `stable::timed` checks the synchronous phase.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -23,8 +23,8 @@ use crate::search::actors::verdicts::replay;
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 
-/// The states before stabilisation, in breadth-first order. An [`Origin`] holds the number of a
-/// state and the index of one of its actions.
+/// The states of the asynchronous phase, in breadth-first order. An [`Origin`] identifies a step by
+/// the number of its source state and the index of its action.
 struct States<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     all: Mirror<State<A, H>>,
@@ -39,7 +39,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         }
     }
 
-    /// Returns the successors of state `number` that have stabilised, and stores the others.
+    /// Expands state `number`. Returns the stabilised successors, and stores the other successors.
     fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
         let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
         self.model.actions(&state, &mut actions);
@@ -57,7 +57,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         stable
     }
 
-    /// Returns the steps up to and including `origin`, in reverse order.
+    /// Returns the path that ends with the step `origin`, last step first.
     fn way_to(&self, origin: Origin) -> Vec<Origin> {
         std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
     }
@@ -76,7 +76,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 }
 
-/// Checks the runs after stabilisation. Each property in `parts` must be a
+/// Checks the synchronous phase of each run. Each property in `parts` must be a
 /// [`Liveness`](crate::Liveness) property, [`DELIVERIES_END`], or a safety property that also
 /// applies after stabilisation.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
@@ -121,8 +121,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // The index `own.end` selects an extra entry of `plan.goals`, which has no liveness
-            // goal. That entry checks safety after stabilisation in runs without a client.
+            // `plan.goals` has an extra entry at index `own.end`. That entry checks only safety,
+            // and covers the stabilised runs that have no client.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()

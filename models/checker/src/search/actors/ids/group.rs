@@ -11,7 +11,7 @@ use smallvec::SmallVec;
 use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
-/// The maximum number of permutations. If there would be more, the last actors are not permuted.
+/// The maximum number of permutations. The group leaves some actors fixed to stay within it.
 const ORDER_MAX: usize = 720;
 
 /// The index of a permutation in its [`Group`].
@@ -24,7 +24,7 @@ type Map = SmallVec<[usize; 16]>;
 /// A swap or a rotation within one set of interchangeable actors.
 pub struct Generator {
     pub number: Permutation,
-    /// The index of the set that the generator permutes.
+    /// The index of the set of actors that this generator permutes.
     pub set: usize,
     pub map: IdPermutation,
 }
@@ -46,7 +46,7 @@ fn product(outer: &[usize], inner: &[usize]) -> Map {
 }
 
 impl Group {
-    /// Builds the group that permutes each of `sets`, which must be sorted and disjoint.
+    /// Builds the group that permutes actors within each set. The sets must be sorted and disjoint.
     pub fn new(actors: usize, sets: &[&[usize]]) -> Self {
         let (mut generators, mut order) = (Vec::new(), 1);
         for (index, set) in sets.iter().enumerate() {

@@ -111,7 +111,7 @@ pub trait IdModel: Send {
     fn fork(&self) -> Box<dyn IdModel>;
     /// Makes the values that other threads have interned visible to this thread.
     fn update(&mut self);
-    /// The initial state, as a `Tuple` and the envelopes in flight.
+    /// The initial state in two parts: the history and local states, and the envelopes in flight.
     fn initial(&self) -> (&[Id], &[Id]);
     /// The timeouts and random choices that are enabled in the local state `local`.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
@@ -120,8 +120,8 @@ pub trait IdModel: Send {
     fn recorded(&mut self, history: Id, record: Record) -> Id;
     /// Whether `record` would change any of the histories interned so far.
     fn changes_some_history(&self, record: Record) -> bool;
-    /// Applies each list of records to each interned history. The result is indexed by list and
-    /// then by history. An entry is `None` if the resulting history has not been interned.
+    /// Applies each list of updates to each interned history, giving `result[list][history]`. An
+    /// entry is `None` if the updated history has not been interned.
     fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
@@ -145,8 +145,8 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Evaluates `state` with the actors in `down` crashed. Returns whether it is within the
-    /// boundary, and the properties in `open` for which it is an example or a counterexample.
+    /// Crashes the actors in `down`, and evaluates `state`. Returns the result of
+    /// `within_boundary`, and the properties in `open` that have this state as a witness.
     fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -8,7 +8,7 @@ const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 #[derive(Default)]
 pub struct Lists {
-    /// All lists, each stored as `[number, length, ids...]` so that a lookup reads adjacent memory.
+    /// All lists, each stored as `[list id, length, items...]` so a lookup reads adjacent memory.
     words: Vec<Id>,
     /// The position of each list in `words`.
     starts: Vec<u32>,

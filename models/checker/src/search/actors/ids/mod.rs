@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread, sharing the interned values. `wanted` selects the scoped
-    /// properties (those that declare what they read) for the new cache to evaluate.
+    /// Returns a cache for another thread. Both caches share the interned values. Of the properties
+    /// that declare what they read, the new cache evaluates only those in `wanted`.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -165,10 +165,10 @@ impl Cache {
         (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
-    /// Records for the report that a step was taken, pending or blocked.
+    /// Records how the search treated a step. The report uses this record.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
-        // Record a timeout under every permutation. A timer may contain an actor's id, and the
-        // symmetry reduction would otherwise hide some of those timers from the report.
+        // Record every permuted copy of a timeout. A timer may contain an actor's id, so symmetry
+        // reduction would otherwise hide some timers from the report.
         let is_timeout = matches!(input, Input::Timeout(_));
         if is_timeout && !self.orbits.noted.insert((mark, input)) {
             return;

@@ -1,6 +1,6 @@
-//! Defines the layout of a state, and implements Stateright's three networks on ids.
+//! Defines the layout of a state, and implements Stateright's three networks on interned values.
 //!
-//! A state is its history, the last delivered envelope, the local state of each actor, and then
+//! A state lists the history variable, the last delivered envelope, each actor's local state, and
 //! each copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
 //! ordered, and otherwise their hash. The first envelope of each rank is deliverable.
 

@@ -152,7 +152,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
     }
 }
 
-/// Hashes an interned state by its values instead of its ids, which depend on thread timing.
+/// Hashes the values behind a state's ids, because the ids themselves depend on thread timing.
 pub struct Contents<'a, A: Actor, H>(pub &'a Mirrors<A, H>, pub &'a [Id]);
 
 impl<A: Actor, H: History> Hash for Contents<'_, A, H> {

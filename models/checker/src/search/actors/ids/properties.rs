@@ -40,12 +40,12 @@ pub struct Views {
     /// For each [`Clause::Every`], its index in `of_actors` and the bit of its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// For each actor state, its id in `values` and its `Class`. Both are computed on first use.
+    /// For each actor state, the id of its projections in `values`, and its `Class`. Filled lazily.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// Maps a `Class` and a permutation to the id in `values` of the permuted state's projections.
+    /// One list per `Class`, indexed by permutation. Each item is an id in `values`.
     classes: Lists,
     /// This field and the next three cache the results of the `History`, `Actor`, `Pair` and
-    /// `Joint` clauses. A result has a bit for each property with a clause that is true.
+    /// `Joint` clauses. A property's bit is set if any of its clauses is true.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
@@ -207,7 +207,8 @@ impl Cache {
         })
     }
 
-    /// Returns the properties with a clause that makes state `tuple` an example or counterexample.
+    /// Evaluates the clauses on a state, given as a `tuple` of ids. Returns the properties for
+    /// which that state is an example or a counterexample.
     ///
     /// A clause may be skipped if its arguments are the same as in the predecessor `before`. Pass
     /// an empty `before` to evaluate every clause.
@@ -251,8 +252,9 @@ impl Cache {
         shown
     }
 
-    /// Evaluates the `open` properties that read whole states. Returns whether the state is within
-    /// the model's boundary, and the properties for which it is an example or a counterexample.
+    /// Evaluates the properties in the mask `open` that read whole states. The returned flag is
+    /// true if the state is within the model's boundary. The returned mask holds the properties for
+    /// which the state is an example or a counterexample.
     pub fn judge(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -261,8 +263,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // Skip the symmetry check if no property is `open` and the state is within the boundary
-        // (`own.0`). A permuted copy may be outside, but treating it as inside only adds states.
+        // Skip the symmetry check if there is nothing to evaluate and the state is within the
+        // boundary (`own.0`). A permuted copy may be outside, but including it only adds states.
         if open == 0 && own.0 {
             return own;
         }
@@ -288,7 +290,7 @@ impl Cache {
         own
     }
 
-    /// Evaluates the liveness goals in the state `running`, where crashed actors have id `NONE`.
+    /// Evaluates the liveness goals in a state. In `running`, each crashed actor's id is `NONE`.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
         for by in self.compared() {

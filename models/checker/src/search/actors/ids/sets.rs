@@ -21,7 +21,7 @@ pub const SET: Id = 1 << 31;
 #[derive(PartialEq)]
 struct Set {
     part: Part,
-    /// The combined hash of the members. The members are sorted by their own hashes.
+    /// A hash of the members' hashes, taken in sorted order.
     hash: u64,
     members: Arc<[Id]>,
 }
@@ -34,12 +34,12 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Maps a set of actor states (or one state) to its list of equivalence classes in `classes`.
-    /// Two states are equivalent if no property can distinguish them.
+    /// Maps a set of actor states to an entry of `classes`, which lists the members' equivalence
+    /// classes. Two states are equivalent if no property can distinguish them.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// The next three maps cache the results of `Clause::History`, `Actor` and `Pair` on sets. In a
-    /// key, an `Id` is a set of histories and a `u32` indexes `classes`.
+    /// These three maps cache the property clauses on a history, on an actor and on a pair of
+    /// actors. In their keys, an `Id` is a set of histories and a `u32` indexes `classes`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -128,8 +128,8 @@ impl Cache {
         })
     }
 
-    /// `tuple` holds a set of histories and a set of states per actor. Returns the properties for
-    /// which one member of each set can form an example or a counterexample. Skips `Clause::Joint`.
+    /// Returns the properties that have an example or counterexample in the product of the sets in
+    /// `tuple`: one set of histories, and each actor's set of states. Skips `Clause::Joint`.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

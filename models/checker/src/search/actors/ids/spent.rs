@@ -17,7 +17,7 @@ use crate::search::actors::Declined;
 pub struct Spent {
     /// Caches the model's `is_spent` for each `(local state, envelope)`.
     is_declared: HashMap<(Id, Id), bool>,
-    /// The keys for which `is_declared` is true, in order of discovery.
+    /// The pairs that `is_declared` maps to `true`, in order of discovery.
     pairs: Vec<(Id, Id)>,
     /// The successors of each local state, each with an event that leads to it.
     successors: Vec<Vec<(Id, Event)>>,

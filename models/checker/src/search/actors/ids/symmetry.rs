@@ -102,7 +102,7 @@ impl Cache {
         (first, IDENTITY)
     }
 
-    /// Returns the start of `id`'s orbit in `images`, and the permutation from that entry to `id`.
+    /// Returns `(first, by)`. The orbit begins with `images[first]`, which `by` maps to `id`.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let known = self.orbits.places[table(part, id)]
@@ -188,7 +188,7 @@ impl Cache {
         }
     }
 
-    /// Returns the permutations for one state's symmetry check, or none if sampling skips it.
+    /// Returns the permutations to check on the next state. Empty if that state is not sampled.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -252,7 +252,7 @@ impl Cache {
         own
     }
 
-    /// Whether `timeout` may fire in the state `running`, in which each down actor is `NONE`.
+    /// Whether `timeout` may fire. `running` is the state, with `NONE` for each crashed actor.
     pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;

@@ -15,7 +15,7 @@ pub type Id = u32;
 /// The hash and the value for each id. Each hash is unique within the table.
 type Rows<T> = Vec<(Fingerprint, Arc<T>)>;
 
-/// The values that all threads share.
+/// A table of interned values, shared by all threads.
 pub struct Table<T> {
     distinct: Distinct<Arc<T>>,
     rows: Mutex<(HashMap<Fingerprint, Id>, Rows<T>)>,

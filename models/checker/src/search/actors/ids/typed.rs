@@ -1,4 +1,4 @@
-//! Turns ids back into an `ActorModelState`, to evaluate a property or to compute an uncached step.
+//! Decodes interned ids into an `ActorModelState`, to evaluate a property or an uncached step.
 
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ impl<A: Actor, H: History> Typed<A, H> {
         &self.state
     }
 
-    /// Decodes `ids` and moves the state into `read`, which must return it unchanged.
+    /// Decodes `ids` and passes the state to `read` by value. `read` must return it unchanged.
     pub fn lend<T>(
         &mut self,
         parts: &Mirrors<A, H>,

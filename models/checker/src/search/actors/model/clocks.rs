@@ -92,7 +92,7 @@ impl Clock {
     }
 }
 
-/// A client that periodically sends the requests of a liveness property once the network is stable.
+/// The client of a liveness property. After stabilisation, it sends its requests periodically.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Client {
     /// The index of the liveness property that the client belongs to.
@@ -144,7 +144,7 @@ impl<T> Clocks<T> {
         self.timers.values_mut().chain(client)
     }
 
-    /// The most ticks that can pass before the next timeout.
+    /// An upper bound on the number of ticks until the next timeout.
     pub fn soonest(&self) -> Option<Ticks> {
         let client = self.client.iter().map(|it| &it.clock);
         let clocks = self.timers.values().chain(client);

@@ -15,7 +15,7 @@ pub type Running<'a, A> = [(Id, &'a <A as Actor>::State)];
 type OnRunning<A> = Arc<dyn Fn(&Running<'_, A>) -> bool + Send + Sync>;
 type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 
-/// A property of the runs that stabilise: see
+/// A liveness property of the runs in which faults eventually stop (*stabilisation*). See
 /// [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
 /// The property reads neither the network nor the history. Before stabilisation, a crashed actor
@@ -71,7 +71,7 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
-    /// all actors recover. If no call lists any actor, the property is reported as vacuous.
+    /// all actors recover. If `actors` is empty in every call, the property is reported as vacuous.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -97,8 +97,8 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Sets a deadline, measured from stabilisation or from a later trigger. A run that misses the
-    /// deadline is a finite counterexample, even if it never repeats a state. This needs
+    /// Sets a deadline for the goal. It counts from stabilisation or from the trigger, whichever is
+    /// later. A run that misses it is a finite counterexample, and needs no cycle. Requires
     /// [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
@@ -121,10 +121,9 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Adds a client to this property's runs, so that the goal can require new requests to be
-    /// served. The client sends `envelopes` within `interval` of stabilisation, and resends them
-    /// every `interval`. The envelopes arrive in any order, but each arrives only after all
-    /// messages caused by the previous one. Requires
+    /// Adds a client, so that the goal can require the system to serve new requests. The client
+    /// sends `envelopes` at most `interval` after stabilisation, and resends them every `interval`.
+    /// They arrive in any order, and the network drains after each one. Requires
     /// [`with_durations`](crate::ModelCheck::with_durations).
     ///
     /// # Panics

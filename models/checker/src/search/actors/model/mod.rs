@@ -51,16 +51,16 @@ type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + 
 pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     pub(crate) model: Arc<ActorModel<A, C, H>>,
     pub(crate) bounds: Vec<OnValue<A::State>>,
-    /// Named predicates that select the timers that cannot fire before stabilisation.
+    /// Named predicates on timers. A matching timer cannot fire before stabilisation.
     pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
     pub(crate) due: Vec<IsDue<A>>,
     pub(crate) spent: Vec<IsSpent<A>>,
     /// The sets of symmetric actors. The sets are sorted and disjoint.
     pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
-    /// The safety properties that also cover the runs after stabilisation.
+    /// The safety properties that are checked both before and after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
     tally: Arc<Tally<A::Timer>>,
-    /// The settings for timer durations. With `None`, timers have no durations and fire in rounds.
+    /// The settings for timer durations. With `None`, timers take turns after stabilisation.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
     /// For each liveness property, its index in `obligations`, or `None` if it has no trigger.
@@ -73,7 +73,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether to omit needless `Drop` actions. A drop is kept if another action would violate
+    /// Whether to omit `Drop` actions. A drop is still offered if another action would violate
     /// `within_boundary`, or if the message could arrive after stabilisation.
     omits_drops: bool,
 }
@@ -86,7 +86,7 @@ pub struct Phased<S, T> {
     is_stable: bool,
     /// Whether steps still extend the history.
     pub(crate) has_history: bool,
-    /// The timers that have fired in this round.
+    /// The timers that have fired in this round. In a round, each due timer fires once.
     fired: BTreeSet<(Id, T)>,
     /// For each (trigger, goal) pair in `obligations`, whether a trigger still awaits the goal.
     pending: Vec<bool>,
@@ -123,7 +123,7 @@ pub enum PhasedAction<T> {
         /// The name of the property whose [client](Liveness::with_client) starts now.
         client: Option<&'static str>,
     },
-    /// Time passes, and then a timer fires or a client's envelope arrives. This action occurs only
+    /// Time passes, and then a timer fires or a client's request arrives. This action occurs only
     /// after stabilisation, and only if the timers have durations.
     #[non_exhaustive]
     Timed {
@@ -186,8 +186,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// Returns a copy that omits needless runs. Set `stabilises` if the search needs runs that
-    /// stabilise, and `hides_network` if no property reads the network.
+    /// Returns a copy with fewer runs. The copy never stabilises if `stabilises` is false. It may
+    /// omit message drops if `hides_network` is true, so no property may then read the network.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -198,7 +198,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns a copy of the model, which never stabilises if `stabilises` is false.
+    /// Copies the model. If `stabilises` is false, the copy never stabilises.
     pub(super) fn stabilising(&self, stabilises: bool) -> Self {
         Self {
             stabilises: self.stabilises && stabilises,
@@ -268,8 +268,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // The wrapped `ActorModel`'s properties need a `Stabilise` action with `client: None`. They
-        // apply only if no actor is down.
+        // Also stabilise without a client, to check the wrapped `ActorModel`'s own properties.
+        // Those properties apply only if no actor is down.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -286,8 +286,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns the set timers that pass `is_due` and whose timeout has an effect, including those
-    /// already in `state.fired`.
+    /// Returns each pending timer that satisfies `is_due`, unless its timeout is a no-op. The
+    /// result can include timers in `state.fired`.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {

@@ -1,4 +1,4 @@
-//! Describes how a model's values change when interchangeable actors exchange their ids.
+//! Describes how to permute the actor ids in a model's values, for symmetry reduction.
 
 use std::fmt::{self, Debug};
 use std::sync::Arc;

@@ -59,13 +59,13 @@ pub struct Tally<T> {
 pub struct Restrictions {
     /// The lines to print in the report, one for each effect.
     pub lines: Vec<String>,
-    /// True if steps were removed, and no remaining step before stabilisation changes an actor's
-    /// state or the history.
+    /// True if the restrictions removed steps and left the system frozen until stabilisation: no
+    /// remaining step changes an actor's state or the history.
     pub remove_all: bool,
-    /// The liveness properties whose `tolerating` calls were all given an empty list of actors.
+    /// The liveness properties that call `tolerating`, but name no actor that may stay down.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties that allow a set of actors to stay down, although no run stabilises with that
-    /// set down. Valid only after an unreduced search.
+    /// The properties with an untested crash scenario: they allow a set of actors to stay down, but
+    /// no run stabilises with that set down. Valid only after an unreduced search.
     pub lack_crashes: Vec<&'static str>,
     /// The eventually-always properties whose goal is never false after stabilisation. Valid only
     /// after an unreduced search, and empty if timers have durations.

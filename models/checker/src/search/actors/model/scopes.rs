@@ -31,18 +31,18 @@ fn relation<S: 'static, T: 'static>(
     Arc::new(move |one, other| holds(typed(one), typed(other)))
 }
 
-/// A condition that violates an invariant or satisfies a reachability property. Each
+/// A condition to search for: the negation of an invariant, or a reachability goal. Each
 /// `Reader<ErasedState>` is a projection: it extracts the relevant part of an actor's state.
 #[derive(Clone)]
 pub enum Clause {
     History(Reader<bool>),
-    /// The predicate holds for some actor's projected state and the history.
+    /// The predicate holds for the history and some actor's projected state.
     Actor(Reader<ErasedState>, Relation),
     /// The predicate holds for the projected states of two different actors.
     Pair(Reader<ErasedState>, Relation),
     /// The function returns `true` for every actor.
     Every(Reader<ErasedState>),
-    /// The predicate holds for the list of all actors' projected states and the history.
+    /// The predicate holds for the history and the list of all actors' projected states.
     Joint(Reader<ErasedState>, Joint),
     /// The predicate holds for an actor's states before and after a step.
     Step(Relation),
@@ -63,7 +63,7 @@ impl Clause {
         }
     }
 
-    /// Evaluates the clause on a whole state, without a cache.
+    /// Whether the clause is true of these actor states and this history. Uses no cache.
     pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
         let mut views = states.iter().filter_map(|it| self.view(*it));
         match self {
@@ -192,17 +192,16 @@ pub struct RoundHints {
 /// Records which parts of a state each property of an `ActorModel` reads.
 #[derive(Clone, Default)]
 pub struct Scopes {
-    /// The properties that cannot read the network or the crashes, because their predicates receive
-    /// neither.
+    /// The properties whose predicate types give no access to the network or to crash status.
     pub typed: Vec<&'static str>,
     /// The clauses of the properties that declare what they read, each with its property's name.
     pub clauses: Vec<(&'static str, Clause)>,
-    /// True if the user has called `ignore_network`. That call declares that the properties outside
-    /// `typed` and the model's `within_boundary` do not read the network.
+    /// True if the user has declared, with `ignore_network`, that neither `within_boundary` nor the
+    /// properties read the network.
     pub is_declared: bool,
     /// The properties that read the network even if `is_declared` is set.
     pub reads_network: Vec<&'static str>,
-    /// The hints for the search by rounds, if the user has requested that search.
+    /// The hints for searching one term or ballot at a time, if the user requested that search.
     pub rounds: Option<RoundHints>,
 }
 

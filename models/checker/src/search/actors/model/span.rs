@@ -1,6 +1,6 @@
 //! Defines the range of times in which a timer may expire.
 
-/// A time, as a multiple of the model's resolution.
+/// A time in clock ticks. The model's `resolution` is the length of one tick.
 pub type Ticks = u32;
 
 /// The minimum and maximum number of ticks until a timer expires, both inclusive.

@@ -1,4 +1,4 @@
-//! Measures how long a timed run waits for its goals, for reports and to confirm search results.
+//! Measures how long a timed run waits for each liveness goal, to report and confirm results.
 
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether `state` has stabilised with the client and crashes that `liveness[index]` assumes.
+    /// True if `state` has stabilised, and its client and crashed actors match `liveness[index]`.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable

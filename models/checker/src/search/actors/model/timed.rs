@@ -43,8 +43,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         self.durations.as_ref().expect("the model has durations")
     }
 
-    /// Takes a step of the `ActorModel`. That model omits a timeout which only restarts its timer.
-    /// With durations, such a timeout counts as a step, because time could not advance otherwise.
+    /// Takes a step of the `ActorModel`. Stateright ignores a timeout that only restarts its timer.
+    /// If timers have durations, this function keeps that timeout, so that time can advance.
     pub(super) fn actor_step(
         &self,
         actors: &ActorModelState<A, H>,
@@ -172,7 +172,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// The retry interval and the requests of the client that a liveness property declares, if any.
+    /// Returns the retry interval and requests of a liveness property's client, if it has one.
     pub(in crate::search::actors) fn client_of(
         &self,
         property: usize,
@@ -184,7 +184,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Prepares `clocks` for stabilisation. `client` names the property whose client should start.
+    /// Prepares `clocks` for stabilisation. If `client` is the name of a liveness property, that
+    /// property's client starts.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -199,7 +200,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
                 clock: Clock::new(self.client_of(property)?.0),
             })
         });
-        // Omit the client if all of its receivers are down, because it could never take a step.
+        // Omit the client if all its requests go to crashed actors, because it could never act.
         clocks.client = client.filter(|it| !self.requests(state, *it).is_empty());
         clocks.stopwatch.waits = vec![Wait::default(); self.liveness.len()];
         clocks.stabilise(self.is_timed_from_start);
@@ -328,7 +329,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         states.iter().any(has_one)
     }
 
-    /// Returns the clocks if time may pass, which requires a stable and quiescent state.
+    /// Returns the clocks if time may pass: the system must have stabilised and be quiescent.
     pub(super) fn idle_clocks(state: &State<A, H>) -> Option<&Clocks<A::Timer>> {
         let clocks = state.clocks.as_deref();
         clocks.filter(|_| state.is_stable && is_quiescent(&state.actors))

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use stateright::actor::{Actor, ActorModelAction, Out};
 
-/// An actor that [`actors`](crate::actors) accepts. The bounds are those of Stateright's own
-/// searches, and every actor that meets them implements this trait.
+/// An actor that [`actors`](crate::actors) accepts. This trait is implemented for every actor that
+/// meets the trait bounds of Stateright's own searches.
 pub trait CheckableActor:
     Actor<
         Msg: Ord + Send + Sync,

@@ -1,8 +1,8 @@
-//! Looks for a real run that confirms a result of the search by rounds.
+//! Looks for a real run that confirms a result of the round-by-round search.
 //!
-//! The search by rounds over-approximates, so each example or counterexample that it finds is only
-//! a *suspect*. This module repeats the searches that led to the suspect, and computes each state's
-//! distance from it. Those distances then guide the ordinary, exact search.
+//! That search over-approximates, so an example or counterexample that it finds may be spurious.
+//! This module searches the rounds again, and computes each state's distance from the suspected
+//! example or counterexample. Those distances then guide the ordinary, exact search.
 
 use std::collections::VecDeque;
 
@@ -30,9 +30,9 @@ use crate::search::synchronous::Mask;
 const CHUNKS_MAX: usize = 1 << 10;
 const CHUNK: usize = 16;
 
-/// What the path through one round must reach.
+/// The destination of a path through one round.
 pub enum Target<'a> {
-    /// The state from which the search of the next round started.
+    /// The abstract state in which the next round begins.
     Start(&'a [Id]),
     Property(usize),
 }
@@ -49,9 +49,9 @@ pub struct Guide {
     farthest: u16,
 }
 
-/// Returns a value that is equal for a real state and its abstraction in `round`, even if the
-/// actors are permuted. The user's abstraction (`keys`) is applied to the history, and to each
-/// local state whose round is lower than `round`.
+/// Returns a lookup key that a real state shares with its abstraction in `round`. Permuting the
+/// actors does not change the key. The user's abstraction (`keys`) applies to the history variable
+/// and to the local states of earlier rounds.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {

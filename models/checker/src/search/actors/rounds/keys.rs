@@ -1,4 +1,5 @@
-//! Groups local states and histories by *key*: the user-defined part that later rounds can observe.
+//! Groups local states and histories by *key*. A key is the part of a value that later rounds
+//! (terms or ballots) can observe. The user defines it in `RoundHints`.
 
 use std::sync::Arc;
 
@@ -11,13 +12,13 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// One thread's cache of the results of the `RoundHints` functions. All clones share key ids.
+/// A per-thread cache of the `RoundHints` functions. A key has the same id in every clone.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
     /// The interned `(actor, key)` pairs. The actor is `None` for the key of a history.
     values: Mirror<(Option<usize>, ErasedState)>,
-    /// The cached key of each value, indexed by [`Part`] and then by id.
+    /// `keys[part][id]` caches the result of `key`.
     keys: [Vec<Option<Id>>; 2],
     rounds: Vec<Option<Round>>,
 }
@@ -75,7 +76,7 @@ impl Keys {
         format!("{:?}", self.values.get(key).1)
     }
 
-    /// Groups values by their keys, in the order in which the keys first occur.
+    /// Splits `values` into sets with equal keys. Returns the sets' ids, by first occurrence.
     pub fn split(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> Vec<Id> {
         let keys = values
             .iter()

@@ -4,9 +4,9 @@
 //! * **Claim:** the search over-approximates the reachable combinations of local states and
 //!   histories. It therefore reports an example or a counterexample only once a real run confirms
 //!   it.
-//! * **Conditions:** no step lowers a round (`pool`), updates of the history commute across rounds
-//!   (`recording`), and permutations preserve rounds and keys (`keys`). Each is checked in the
-//!   module named.
+//! * **Conditions:** no step lowers a round, updates of the history commute across rounds, and
+//!   permutations preserve rounds and keys (defined below). The modules `pool`, `recording` and
+//!   `keys` check these conditions, respectively.
 //!
 //! The local states and histories from earlier rounds are grouped by a user-defined *key*. A round
 //! begins in an abstract state, called a *start*, which has one group for each actor and one for

@@ -98,12 +98,12 @@ impl Traced {
     }
 }
 
-/// The search of one round.
+/// The messages (`pool`), start states and end states of one round.
 struct Layer {
     round: Round,
     pool: Vec<Vec<Id>>,
     starts: Traced,
-    /// The states reached, abstracted by the user's key functions. The next round starts from them.
+    /// The states reached, reduced to the parts that later rounds can observe.
     ends: Traced,
 }
 
@@ -260,8 +260,8 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Builds the start states of `round` from the previous round's `ends`, up to symmetry. Each
-    /// user-defined key expands to all actor states or histories of earlier rounds with that key.
+    /// Builds the start states of `round` from the previous round's `ends`, up to symmetry. `ends`
+    /// holds keys (see `keys`). A key expands to all matching earlier local states or histories.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -338,8 +338,8 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Runs one search per start state in `batch`, in parallel. A bug can make a round huge, so a
-    /// search that suspects a violation stops, and cancels the searches after it in the batch.
+    /// Searches from each start state in `batch`, in parallel. A search stops at a suspected
+    /// violation and cancels the batch's later searches, because a bug can make a round huge.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -415,7 +415,7 @@ impl<'a> Pass<'a> {
     }
 
     /// Looks for a real run that confirms a suspected example or counterexample of `property`. To
-    /// limit the cost, only the 1st, 2nd, 4th, 8th, ... call for a property in each round searches.
+    /// limit the cost, it looks only on calls 1, 2, 4, 8, ..., counted per property and round.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

@@ -1,4 +1,5 @@
-//! Collects the local states and messages of all rounds so far, with all their permutations.
+//! Collects the local states and messages from all rounds (terms or ballots) searched so far. The
+//! collection is closed under symmetry.
 
 use std::collections::BTreeSet;
 
@@ -34,9 +35,9 @@ pub struct Pool {
     /// Maps each local state and each history to the earliest round that reached it, or to `None`
     /// if it is initial. The array is indexed by [`Part`].
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state per symmetry orbit, and whether [`Self::close`] has processed that state.
+    /// One local state per symmetry orbit. The flag is set once [`Self::close`] has expanded it.
     orbits: Vec<(Id, bool)>,
-    /// The rounds in which each message was sent, as of the last `close` call and as of now.
+    /// The rounds that sent each message: `[at the previous close(), now]`.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -99,11 +100,11 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Finds the rounds that still need a search, by applying each input to each local state. Skips
-    /// a state and input that an earlier call tried, unless more rounds now send that input.
+    /// Finds the rounds that still need a search, by applying each input to each local state. A
+    /// pair that an earlier call tried is retried only if another round has since sent its message.
     ///
-    /// Returns the rounds that have a new step, except the round just `searched`. Returns `None` if
-    /// a resource limit was reached.
+    /// Returns the rounds that gained a step, except `searched`. Returns `None` if a resource limit
+    /// was reached.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

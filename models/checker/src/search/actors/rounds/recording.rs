@@ -1,4 +1,4 @@
-//! Checks that sorting a run's steps by round does not change the run's history.
+//! Checks that sorting a run's steps by round does not change Stateright's history variable.
 //!
 //! A *record* is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it changes no
 //! history that the search has reached. The search assumes that a record is inert if it leaves the
@@ -27,14 +27,14 @@ use crate::search::subsumption::map_chunks;
 /// The number of `(history, Effect)` pairs that `check_commutation` handles in a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// The history updates that one step makes. No-op updates are trimmed from both ends.
+/// One step's updates to the history variable, without leading and trailing no-ops.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each history update is assumed to be a no-op. Symmetric updates get the same answer.
+    /// Whether each history update is assumed to be a no-op. Permuting actors preserves the flag.
     is_inert: HashMap<Record, bool>,
-    /// The earliest and the latest round in which each effect occurred.
+    /// The lowest and the highest round in which each `Effect` occurred.
     effects: HashMap<Effect, (Round, Round)>,
 }
 
@@ -101,7 +101,7 @@ impl Recorder {
         }
     }
 
-    /// Clears `is_inert` for each update that changes a known history. Returns `true` if any does.
+    /// Clears `is_inert` for each assumed no-op that changes a history. True if there was one.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_inert
@@ -114,8 +114,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// True if `check_commutation` fits into memory. If the search `has_stopped` at a limit, the
-    /// check must also take only a few seconds.
+    /// Whether `check_commutation` would fit into memory. If the search has hit a limit
+    /// (`has_stopped`), the check must also finish within a few seconds.
     pub fn is_affordable(
         &self,
         histories: usize,

@@ -14,13 +14,12 @@ use crate::search::synchronous::Mask;
 
 pub struct StartSearch {
     pub search: Subsumption,
-    /// The properties for which this search has found a possibly spurious example or
-    /// counterexample.
+    /// The properties with an example or counterexample in this search. Those may be spurious.
     pub suspected: Mask,
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// For each `StepId`, whether the step has yet led to an unseen state (ignoring the network).
+    /// For each `StepId`, whether `check_boundary` has tested a state that the step leads to.
     is_taken: Vec<bool>,
 }
 

@@ -1,4 +1,4 @@
-//! Lists the steps that belong to one round.
+//! Lists the steps that belong to one round (term, ballot or view).
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use crate::search::actors::ids::{Cache, Input, Part};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
-/// The steps of one round. An actor that has not entered the round is represented by a set of local
-/// states, and can take the steps of any member. A message from another round can always be
+/// The steps of one round. Until an actor enters the round, it is represented by a set of local
+/// states, and can step from any of those states. A message from another round can always be
 /// delivered.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
@@ -26,7 +26,7 @@ pub struct RoundSteps<'a> {
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// Caches the result of updating a set of histories. The result is grouped by `history_key`.
+    /// Caches the result of applying an `Effect` to a set of histories: one set per `history_key`.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

@@ -16,14 +16,15 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// The inputs, other than deliveries, that an actor can take in state `local`.
+    /// The actor's timeouts, random choices and restarts that are enabled in state `local`.
     pub fn own_inputs(&mut self, local: Id) -> Vec<Input> {
         let mut inputs = self.cache.model.inputs(local);
         inputs.extend(self.restarts.then_some(Input::Restart));
         inputs
     }
 
-    /// Returns a step's outcome and new round, unless `postpone` or `bound` disables the step.
+    /// Returns a step's outcome, and the actor's term or ballot afterwards. Returns `None` if
+    /// `ModelCheck::postpone` or `ModelCheck::bound` disables the step.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

@@ -29,7 +29,7 @@ pub struct Target {
 
 /// A state of a recorded run, and the step that led to it.
 pub struct Moment {
-    /// The simulated time, or `None` during the untimed random walk that injects faults.
+    /// The simulated time. `None` in the untimed prefix of the run, which injects random faults.
     pub time: Option<Duration>,
     /// The step to this state. `None` for the initial state and for the state where timing begins.
     pub action: Option<Box<dyn Debug>>,
@@ -49,7 +49,7 @@ pub struct Course {
     pub woken: Option<Id>,
     /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
-    /// Whether the goal became false after holding so long that `settle` could have ended the run.
+    /// Whether the goal became false again after it had held long enough to count as stable.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub shown: Vec<(usize, usize)>,
@@ -64,7 +64,7 @@ pub trait World {
     fn step(&mut self, until: Duration) -> bool;
     fn crash(&mut self, actors: &[Id]);
     fn start_client(&mut self, target: usize);
-    /// Whether liveness property `target` would await its goal if the actors in `without` crashed.
+    /// Whether property `target` would have an unmet goal if the actors in `without` crashed.
     fn waits(&self, target: usize, without: &[Id]) -> bool;
 }
 
@@ -76,9 +76,9 @@ pub struct Trial<'a> {
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// Forces the run to last until `horizon`. Otherwise only one run in `WHOLE_EVERY` is forced.
+    /// Makes the run last until `horizon`. One run in `WHOLE_EVERY` does so even without this flag.
     pub is_whole: bool,
-    /// For each state or step property, whether this run must evaluate it.
+    /// `is_open[i]` is true if this run must evaluate property `i` (a state or step property).
     pub is_open: Vec<bool>,
     pub recorded: std::ops::Range<usize>,
 }
@@ -95,13 +95,12 @@ pub trait Sampler: Sync {
 /// How long a run has waited for its goal.
 #[derive(Clone)]
 pub struct Wait {
-    /// [`Duration::MAX`] if the run is stuck.
+    /// The length of the wait, or [`Duration::MAX`] if the run is stuck.
     pub time: Duration,
-    /// The positions in the run of the states that the report prints.
+    /// The states that the report prints, as indexes into the run.
     pub states: std::ops::Range<usize>,
 }
 
-/// Takes the next step if it is due by `until` and no limit has been reached.
 fn advance(world: &mut dyn World, until: Duration, monitor: &Monitor<'_>) -> bool {
     (!world.course().states.is_multiple_of(CHECK_EVERY) || monitor.limit(0, 0).is_none())
         && world.step(until)
@@ -139,7 +138,7 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Warms up until the goal of `all[own]` holds, crashes one of its `downs`, and times recovery.
+    /// Warms up until the goal of property `all[own]` holds, crashes actors, and times recovery.
     ///
     /// If the property has a client, the client starts only at the crash, so that it sends fresh
     /// requests. The warm-up then uses the goals of the properties that have no client. If no such
@@ -196,8 +195,8 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until the goals have held for a while: a tenth of the horizon or the longest timer so
-    /// far, whichever is longer.
+    /// Runs until the goals are stable. They must hold for `horizon / 10`, and for at least the
+    /// longest timer duration seen so far.
     ///
     /// Returns the time until the goals became true for the last time. With `has_trigger`, returns
     /// the longest time from a trigger to its goal instead.

@@ -39,7 +39,7 @@ type Slot = (Duration, Rank, u64);
 
 enum Event<A: CheckableActor> {
     Step(Action<A>),
-    /// A client sends its requests. The field is the index of the client's liveness property.
+    /// A test client sends its requests. The field indexes the liveness property that defines it.
     Client(usize),
     Wake(Id),
 }
@@ -364,7 +364,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Rank::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // `action` is `None` if a `Host`'s own timer fired. Properties see that as `Recover`.
+            // If a `Host` wrapper's timer fired, there is no action. Properties then see `Recover`.
             self.judge(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
@@ -467,7 +467,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Asserts that a recorded step matches `ActorModel::next_state`, unless the run uses `hosts`.
+    /// Asserts that a recorded step matches `next_state`. Skipped if actors have `Host` wrappers.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();

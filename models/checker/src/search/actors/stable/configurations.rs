@@ -20,8 +20,8 @@ pub const IN_FLIGHT_MAX: usize = 256;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The slot of a configuration that holds its index into `Configurations::downs`. It reuses the
-/// `LAST_DELIVERED` slot, which this search does not need.
+/// A configuration is a slice of ids. The id at this position is an index into
+/// `Configurations::downs`. It replaces `LAST_DELIVERED`, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
@@ -46,7 +46,7 @@ pub struct Safety {
 pub struct Step {
     local: Id,
     history: Id,
-    /// Omits envelopes that are addressed to a nonexistent actor.
+    /// The sent envelopes, except those addressed to a nonexistent actor.
     sent: u32,
     pub set: u32,
     pub violated: Mask,
@@ -71,21 +71,21 @@ pub struct Configurations {
     pub all: Lists,
     /// The status of the liveness properties in each configuration. Empty in a safety search.
     goals: Vec<Goals>,
-    /// The properties that each configuration violates, among those that read the whole state.
+    /// Each configuration's violated properties. Covers only properties that read the whole state.
     shown: HashMap<Configuration, Mask>,
-    /// Whether any local state so far has a pending random choice.
+    /// True once the search has seen a local state with a pending random choice.
     pub may_choose: bool,
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// One local state for each crashed actor and equivalence class. Local states are equivalent if
-    /// no property can tell them apart.
+    /// Maps `(actor, class)` to the local state that represents the class while the actor is down.
+    /// Two local states are in the same class if no property can tell them apart.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
     /// The interned lists of envelopes and of timeouts. Lists of timeouts are sorted.
     pub lists: Lists,
-    /// Detects messages that their receiver will ignore forever. If `None`, they stay in flight.
+    /// Detects obsolete messages (ignored forever). Without a detector, they stay in flight.
     pub spent: Option<Spent>,
     routes: Vec<Route>,
     envelopes: u32,
@@ -217,7 +217,7 @@ impl Configurations {
         *route
     }
 
-    /// Interns the configuration at the start of `words`.
+    /// Interns the first `width` ids of `words` as a configuration.
     pub fn intern(&mut self, words: &[Id]) -> Configuration {
         let (words, known) = (&words[..self.width], self.all.len());
         let (number, down) = (self.all.intern(words), &self.downs[words[DOWN] as usize]);
@@ -234,8 +234,8 @@ impl Configurations {
         number
     }
 
-    /// Interns the configuration with the history and local states in `tuple`, and the crashed
-    /// actors in `downs[down]`. Discards the parts that no property can read.
+    /// Interns a configuration. `tuple` supplies the history and the local states, and
+    /// `downs[down]` the crashed actors. Discards the parts that no property can read.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut words = Tuple::from_slice(tuple);
         words[DOWN] = down as Id;
@@ -296,8 +296,8 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Record the step, to verify later that messages ignored before it are still ignored after
-        // it. Timeouts are exempt, because they fire only when no message is in flight.
+        // Record the step. A later check verifies that ignored messages stay ignored after the
+        // step. Timeouts are exempt, because they fire only when no message is in flight.
         if let Some(spent) = self
             .spent
             .as_mut()

@@ -1,4 +1,4 @@
-//! Runs the second phase, which searches the runs after stabilisation.
+//! Searches the part of each run that follows stabilisation. This is the second phase of a check.
 //!
 //! * **Claim:** to decide liveness, it suffices to start with an empty network from each reachable
 //!   *tuple* (local states and history), once for each tolerated set of crashed actors.
@@ -36,7 +36,7 @@ use configurations::{CHECK_EVERY, Configurations, Safety};
 use timed::{Start, Timed};
 use turns::Turns;
 
-/// A check uses one thread until it has run this long, because threads do not pay off earlier.
+/// A check starts extra threads only after this time, because they do not speed up short checks.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
 /// The data that the searches in the modules `timed` and `turns` borrow.
@@ -91,7 +91,7 @@ impl Search {
         }
     }
 
-    /// If a violation of property `index` was found, returns the point at which its run stabilises.
+    /// The state in which the counterexample to property `index` stabilises, if one was found.
     fn witness(&self, (index, method): (usize, Method)) -> Option<Origin> {
         match &self.timers {
             _ if !self.decides(method) => None,
@@ -121,7 +121,7 @@ impl Search {
     }
 }
 
-/// All searches after stabilisation. The liveness searches precede the safety searches.
+/// The searches of the stabilised system, with the liveness searches listed first.
 pub struct Searches(Vec<Search>);
 
 impl Searches {
@@ -213,8 +213,8 @@ impl Searches {
         }
     }
 
-    /// Checks `properties` on the runs after stabilisation from one state, with the actors in
-    /// `down` crashed. `open` marks the properties that already await their goal.
+    /// Checks `properties` on the runs that stabilise in the given state. The actors in `down` stay
+    /// crashed. `open` marks the properties that are already triggered and await their goal.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -309,8 +309,8 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // Build the run that takes longest to reach the goal only for the first search. The
-                // sort above guarantees that no later search has a slower run.
+                // Only the first search builds its slowest run to the goal. The sort above
+                // guarantees that no later search has a slower run.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

@@ -1,4 +1,4 @@
-//! Searches the runs after stabilisation when timers have no durations and take turns to fire.
+//! Searches the phase after stabilisation, for timers that fire in turn and have no durations.
 //! Steps follow [`PartialSynchrony`](crate::PartialSynchrony), but omit the `ActorModel`'s history.
 
 use super::Context;
@@ -15,11 +15,11 @@ use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, Synchronou
 const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
-    /// Each state is a list of ids. Index 0 is its `Configuration`, and index 1 is the list of the
-    /// timers that have fired in this round. The rest are the messages in flight, sorted.
+    /// Each state is a list of ids: `[configuration, fired, messages...]`. `fired` identifies the
+    /// timers that have had their turn in this round. The in-flight messages are sorted.
     states: Lists,
     pub search: SynchronousSearch,
-    /// For each violated property, where its counterexample's synchronous phase begins.
+    /// For each violated property, the point at which its counterexample stabilises.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
@@ -114,7 +114,7 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// `words` must be the contents of the interned `Configuration` whose id is `state[0]`.
+    /// Lists the enabled events. `words` must be the list of ids that is interned as `state[0]`.
     fn enabled(&mut self, state: &[Id], words: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);

@@ -14,7 +14,7 @@ use crate::search::actors::model::{DELIVERIES_END, PartialSynchrony};
 const NEEDS_LOSS: &str = "a run from an empty network violates it, but this network loses nothing";
 const UNFAIR: &str = "A cycle violates it, but that cycle puts off a delivery forever.";
 
-/// The result of a reduced or timed search.
+/// The result of a search that uses subsumption or timer durations.
 pub struct Reduced<M: stateright::Model> {
     pub exploration: Exploration<M>,
     pub facts: Facts,
@@ -29,20 +29,20 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
         steps: 0,
         classes: 0,
         memory: Memory::default(),
-        // The key width of `timed::memo`, the only place that compares states by fingerprint.
+        // Only `timed::memo` compares states by fingerprint, and its keys have 96 bits.
         fingerprint_bits: 96,
         panic: None,
     }
 }
 
-/// The results of a search that an [`Exploration`] has no fields for.
+/// Search results that supplement an [`Exploration`].
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// The number of distinct states when messages are ignored. `None` with `--search full`.
     pub tuples: Option<usize>,
     /// Describes the symmetry reduction, or says why it was not used.
     pub symmetry: Option<String>,
-    /// The progress of `--rounds` (one term or ballot at a time), or why it was not used.
+    /// Says how far the round-by-round search (`--rounds`) got, or why it was not used.
     pub rounds: Option<String>,
     pub settled: Vec<Settled>,
     /// The liveness properties that are undecided.
@@ -55,7 +55,7 @@ pub struct Facts {
 pub struct Refusal {
     pub name: &'static str,
     pub why: String,
-    /// True if the cause is specific to the reduced search, so that `--search full` would avoid it.
+    /// True if only the subsumption search has this problem, so `--search full` would avoid it.
     pub is_of_tuples: bool,
 }
 
@@ -189,8 +189,8 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // The reduced search (`tuples.is_some()`) assumes an empty network at stabilisation. A
-        // lossless network may never be empty, so a replayed run must confirm the worst-case time.
+        // `tuples` is set by the subsumption search, which assumes an empty network at
+        // stabilisation. A lossless network may never be empty, so a replay must confirm `time`.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

@@ -1,4 +1,4 @@
-//! Defines the results that a search can have for a property.
+//! Defines a search's result for one property.
 
 use crate::search::actors::ids::Event;
 use crate::search::actors::model::span::Ticks;
@@ -7,12 +7,12 @@ use crate::search::subsumption::Number;
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further:";
 
-/// A step after stabilisation, and the delay before it. Only client requests and timeouts with
-/// durations have a delay.
+/// A delay and the step that follows it, in a run that has stabilised. Only two kinds of step have
+/// a delay: a client request, and the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// Where a run stabilises: the id of the last state before stabilisation, and the index of the set
-/// of actors that stay down. With `--search full`, the index selects the stabilising action.
+/// Where a run stabilises: `(last asynchronous state, choice)`. The choice indexes the possible
+/// sets of permanently crashed actors. With `--search full`, it indexes the state's actions.
 pub type Origin = (Number, usize);
 
 /// A run as a list of interned events, which `replay` turns into a run of the model.
@@ -34,27 +34,27 @@ pub struct Stabilised {
     pub cycle: Option<usize>,
 }
 
-/// How a property is decided.
+/// The kind of check that decides a property.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Method {
     States,
     Steps,
-    /// The index of the property among the model's liveness properties.
+    /// A liveness check. The field indexes the model's liveness properties.
     Liveness(usize),
     DeliveriesEnd,
 }
 
-/// The result for a property, with runs of the type `R`.
+/// A search's result for one property. `R` represents a run.
 #[derive(Clone)]
 pub enum Finding<R> {
     /// The search has not got far enough.
     Unknown,
-    /// A run to an example or a counterexample.
+    /// A run that is an example or a counterexample.
     Witness(R),
     /// No example or counterexample was found. For a liveness property, the field is the longest
     /// wait for the goal, or `None` if no run had to wait.
     Absent(Option<Within<R>>),
-    /// The property is undecided, because a soundness condition of the reduced search fails.
+    /// The property is undecided, because a reduction's soundness condition fails.
     Refused(String),
     /// The property is undecided. The fields are the reason and an optional example run.
     Open(String, Option<R>),

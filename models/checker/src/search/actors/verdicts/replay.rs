@@ -140,9 +140,9 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // Replay the cycle up to three times, until it returns to its first state. The first lap may
-    // change state that the search ignores: another property's pending trigger, or the kind of
-    // network.
+    // Repeat the cycle until a lap ends where it began, at most three times. The first lap may
+    // change fields that the search ignores, such as the network's kind or whether another leads-to
+    // property is waiting for its goal.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());

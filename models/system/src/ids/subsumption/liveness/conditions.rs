@@ -102,8 +102,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut judge);
         seen.step(before.0, after.0);
-        // `.1` is true if the goals distinguish the state from a permuted copy. Each permuted copy
-        // of the step must then be recorded separately.
+        // `.1` is true if permuting the state's processes changes the value of a liveness
+        // condition. Each permuted copy of the step must then be recorded separately.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -115,8 +115,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // `kept` omits the states after crashes that cannot affect other processes. Rebuild those
-    // states by crashing each allowed set of processes.
+    // If a crash cannot affect other processes, the search does not store the resulting state in
+    // `kept`. Rebuild those states by crashing each allowed set of processes.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

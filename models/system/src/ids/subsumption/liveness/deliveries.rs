@@ -15,8 +15,7 @@ use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
 const DELIVERIES_MAX: usize = 500;
-/// The size limit of the `Deliveries::ends` cache, in states. A larger cache is cleared before the
-/// next timeout or request is explored.
+/// The `ends` cache is cleared between searches if it holds more states than this.
 const REMEMBERED_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
@@ -41,15 +40,15 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, with a mask of the goals that were due (triggered but not reached) on the way
-/// to it. Masks are combined with [`Goals::joined`] along a path, and with OR across paths.
+/// A quiescent state, and the goals that were unmet on the way to it. [`Goals::joined`] combines
+/// the masks along one path. The masks of different paths are combined with OR.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
     /// All processes run. The field holds the goals and triggers that were true one step earlier.
     Whole(Marks),
-    /// Only some processes run: see [`Deliveries::ends_by_parts`]. The field holds those that are
+    /// Only some processes run: see [`Deliveries::ends_by_parts`]. The processes in the set are
     /// assumed to reply without changing state.
     Part(ProcessSet),
 }
@@ -72,10 +71,10 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. If so, `due` ORs the bits of each property's
-    /// goals into one, because permuting the processes may reorder those bits.
+    /// Whether the search uses symmetry reduction. A property can have several goal bits, which a
+    /// permutation of the processes may reorder. Under symmetry, `due` therefore ORs them into one.
     pub is_symmetric: bool,
-    /// True if `is_symmetric` and a goal was found to change under a permutation of the processes.
+    /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
     pub scratch: Scratch,
     pub seen: Seen,
@@ -83,7 +82,7 @@ pub struct Deliveries<'a> {
     /// The indexes of the invariants found violated. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// Caches the quiescent states reachable from each state, as an interned list of `packed` ends.
+    /// Maps a state to the quiescent states that it can reach, as an interned list (see `packed`).
     ends: HashMap<Key, Id>,
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
@@ -158,8 +157,8 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // `blanks` is `Some` only if all goals are "eventually always". If they are all false
-        // already, intermediate states cannot change the result, so `ends_by_parts` may skip some.
+        // `ends_by_parts` skips some intermediate states. That is sound if every goal is
+        // "eventually always" (implied by `blanks.is_some()`) and is already false.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -185,15 +184,15 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. Only the processes in `inside`
-    /// are interleaved, so the cached result is independent of the others.
+    /// Finds the quiescent states with a partial-order reduction. Only the processes in the set
+    /// `inside` are interleaved, so the cached result is independent of the other processes.
     ///
-    /// * Any other process receives its messages last. This one order represents all orders if
-    ///   the process sends nothing, and its messages are identical or do not change it.
-    /// * An `inside` process that is `unchanging` gets each message immediately. No order is lost,
-    ///   because its replies can still be delayed.
+    /// An outside process receives its messages last, in one fixed order. This needs two
+    /// conditions, and a process that violates one moves to `inside`. First, the process sends
+    /// nothing. Second, its messages are all identical, or none of them changes its state.
     ///
-    /// A process joins `inside` only when it violates the condition in the first bullet.
+    /// The subset `unchanging` holds the processes that reply without changing state. They receive
+    /// each message immediately. This loses no order, because their replies can still be delayed.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,

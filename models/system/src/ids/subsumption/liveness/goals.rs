@@ -30,11 +30,11 @@ impl Marks {
     }
 }
 
-/// Accumulates, over all visited steps, the goals that were ever triggered but not yet reached.
+/// Summarises all visited steps. `due` has each goal that was triggered but false in some state.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
-    /// The goals whose trigger became false before they were reached.
+    /// The goals that were still unmet when their trigger became false.
     pub dropped: Mask,
 }
 
@@ -54,20 +54,20 @@ impl Seen {
 #[derive(Clone)]
 pub struct Goals<'a> {
     pub subject: &'a dyn Subject,
-    /// Only this many properties of `subject` are checked, counted from the first.
+    /// The search checks only the first `checked` properties of `subject`.
     pub checked: usize,
     /// For each liveness property, its index in `subject` and the mask of its goal bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// The trigger for each entry of `goals`. A goal without a trigger is its own placeholder.
+    /// The trigger of each entry of `goals`. If a goal has no trigger, its entry here is ignored.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
     /// The bits of the *eventually always* properties. A cycle violates them if the goal is false
     /// in even one state. It violates other properties only if the goal is unmet throughout.
     pub lasting: Mask,
-    /// The placeholders that `forget` writes into a state: an application state for each `Stage` of
-    /// the `NewWork` client, and a crashed state for each process. `None` if a goal or a retried
-    /// request may depend on the real values.
+    /// The placeholders that `forget` writes into a state. The first list has an application state
+    /// for each `Stage` of the `NewWork` client. The second has a crashed state for each process.
+    /// `None` if a goal or a retried request may depend on the real values.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -165,22 +165,22 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// ORs each property's bits into its first bit. Permuting the processes may reorder a
-    /// property's bits, but leaves this result unchanged.
+    /// Collapses `mask` to one bit per property, by OR-ing a property's bits into its lowest bit.
+    /// Permuting the processes may reorder a property's bits, but does not change this result.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the unmet goals of two consecutive segments of a run. An *eventually always* goal
-    /// stays in the result if at least one segment has it. Other goals stay only if both do.
+    /// Combines the unmet goals of two consecutive segments of a run. Takes the union for
+    /// *eventually always* goals (`lasting`), and the intersection for all other goals.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
     }
 
-    /// Whether `outputs` can change the progress of the `NewWork` client. Always `false` if that
-    /// client has not started in `state`.
+    /// Whether `outputs` can advance the client that appears after stabilisation (`NewWork`).
+    /// Always `false` if that client has not started in `state`.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
@@ -190,8 +190,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Resets the application's state, the fault counts and the crashed processes, so that more
-    /// states are equal. Does nothing if a goal or a step after stabilisation may read this data.
+    /// Resets the application's state, the fault counts and the states of crashed processes, so
+    /// that more states are equal. Does nothing if a goal or a retried request may read this data.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -24,8 +24,8 @@ const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// The quiescent state, or `None` for a vertex that splits an edge. An edge is split if the
-    /// unmet liveness goals (`due`) along it cannot be derived from its endpoints.
+    /// The quiescent state, or `None` for an auxiliary vertex in the middle of an edge. Such a
+    /// vertex records the edge's unmet liveness goals (`due`) if the endpoints do not imply them.
     place: Option<Place>,
     due: Mask,
     /// The quiescent state from which this vertex was first reached. `depth` is the length of the
@@ -60,7 +60,7 @@ impl Graph {
         self.places.len()
     }
 
-    /// The id of a node's interned state, or `None` for a node that only splits an edge.
+    /// The id of a node's interned state, or `None` for an auxiliary node in the middle of an edge.
     pub fn state(&self, node: Node) -> Option<Id> {
         self.vertices[node as usize].place.map(|it| it.state)
     }
@@ -77,7 +77,7 @@ impl Graph {
         way
     }
 
-    /// Returns the node of the quiescent state `place`, after adding it if it is new.
+    /// Finds or adds the node of a quiescent state.
     pub fn node(&mut self, place: Place, parent: Option<Node>) -> Node {
         *self.places.entry(place).or_insert_with(|| {
             let node = self.vertices.len() as Node;
@@ -107,8 +107,8 @@ impl Graph {
         })
     }
 
-    /// Expands all reachable nodes, unless `limit` returns `Some`. `limit` receives the total
-    /// number of quiescent states, and the number of other states visited since its last call.
+    /// Expands all reachable nodes, but stops if `limit(total, visits)` returns `Some`. `total`
+    /// counts all quiescent states. `visits` counts non-quiescent states since the previous call.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

@@ -53,7 +53,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// The most `(timeouts, deliveries)` that a report shows of a run that never repeats a state.
+/// If a run never repeats a state, its report is cut off after this many `(timeouts, deliveries)`.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -62,7 +62,7 @@ const UNFAIR: &str = "After stabilisation, some deliveries can repeat while anot
     A search from tuples needs deliveries that end in every order.";
 
 /// The result for one liveness property. An `Option<IdRun>` is `None` if the counterexample could
-/// not be replayed, for example because it starts from a merged state that is unreachable.
+/// not be replayed, for example because the search over-approximated the reachable states.
 #[derive(Clone)]
 pub enum Finding {
     /// The property holds. `wait` is the longest wait for the goal, or `None` if no run ever waits.
@@ -88,7 +88,7 @@ pub struct Liveness<'a> {
     search: SynchronousSearch,
     /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// The longest wait for each goal. It is kept here because `drop_symmetry` resets `search`.
+    /// Each goal's worst-case wait, copied from `search` because `drop_symmetry` resets `search`.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
@@ -101,8 +101,8 @@ pub struct Liveness<'a> {
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry. Processes must start elections in turn, and
-/// `tolerated` (the sets of processes that may stay down) must be closed under permutation.
+/// Whether the liveness search can use symmetry. The sets of processes that may stay down
+/// (`tolerated`) must be closed under permutation, and elections must follow `Campaigns::InTurn`.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -115,7 +115,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// Prepares a search. Returns `None` if the first `count` properties have no liveness goal.
+    /// Prepares to check the first `count` properties. `None` if none is a liveness property.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -149,16 +149,15 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Yields `(index, is_bug)` for each liveness property with a finding and each violated
-    /// invariant. `is_bug` is true if a replayed run confirms the violation.
+    /// Yields `(index, is_bug)` for each of `findings()`, and then for each violated invariant.
+    /// `is_bug` is true if a replayed run confirms a violation.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
         findings.chain((self.violations.iter()).map(|(index, run)| (*index, run.is_some())))
     }
 
-    /// The indexes of the liveness properties that are violated in the graph, whether or not a
-    /// replay confirmed the violation.
+    /// The indexes of the liveness properties that appear violated, even if the replay failed.
     pub fn suspects(&self) -> impl Iterator<Item = usize> {
         self.findings()
             .filter(|it| matches!(it.1, Finding::Violated(_)))
@@ -176,9 +175,9 @@ impl<'a> Liveness<'a> {
         self.goals.blanks.is_some()
     }
 
-    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if it
-    /// stops early, because of `limit` or because `is_enough` accepts an item of [`Self::found`].
-    /// Ignores invariants with an entry in `witnesses`, which already fail before stabilisation.
+    /// Checks liveness from the states added to `kept` since the last call. Stops early and returns
+    /// `Some` if `limit` does, or if `is_enough` is true for an item of [`Self::found`]. Ignores
+    /// invariant `i` if `witnesses[i]` is set, because it already fails before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -324,13 +323,13 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Gives every remaining property a finding, after checking the conditions that make the search
-    /// sound. Call this once `advance` has covered all stored states.
+    /// Marks each undecided property as `Holds`, or as `Refused` if a soundness condition fails.
+    /// Call this after `advance` has covered all stored states.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // Report the invariants as checked only if the search ran to completion. It stops early
-        // once every liveness property has a finding.
+        // The invariants count as checked only if the search ran to completion. An undecided
+        // liveness property shows that it did, because `advance` stops once all are decided.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -362,8 +361,8 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Returns an explanation if the network may never drain after stabilisation. The analysis
-    /// covers all cached transitions, so those from another search can cause false alarms.
+    /// Returns an explanation if deliveries could go on forever after stabilisation. False alarms
+    /// are possible, because the transition cache may also hold steps from another search.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -14,7 +14,7 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle before a state must repeat. Once may not suffice,
+/// The maximum number of times to replay a cycle. One pass may not return to the same state,
 /// because the search ignored the history of requests and outputs, which may still change.
 const TURNS_MAX: usize = 8;
 
@@ -30,8 +30,8 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run that ends in `target`, just after stabilisation. `number` is the stored
-    /// state from which the search derived `target`.
+    /// Builds a short run to `target`, a state just after stabilisation. The search derived
+    /// `target` from the state with id `number` in `kept`.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -112,9 +112,9 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Appends one timeout or request, and then the deliveries and flushes that lead to `target`.
-    /// The first action must be in the fairness class `wanted`, if given. Prefers a path on which
-    /// the liveness property selected by `bit` is waiting for its goal.
+    /// Appends one timeout or request, then the deliveries and disk flushes that lead to `target`.
+    /// The first action must be in the fairness class `wanted`, if given. `bit` selects a liveness
+    /// goal, and paths that leave this goal unmet are preferred.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -182,8 +182,7 @@ impl<'a> Replay<'a> {
         let begins = trace.cycle.unwrap_or(usize::MAX);
         let mut states = trace.states.clone();
         let mut classes = trace.classes.clone();
-        // The cycle may start at an intermediate node, which has no state. If so, rotate it by one
-        // step so that it starts at a quiescent state.
+        // If the cycle starts at an auxiliary node without a state, rotate the cycle by one step.
         let is_late = trace
             .cycle
             .is_some_and(|at| graph.state(states[at]).is_none());
@@ -214,8 +213,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the enabled steps that the search missed because `Goals::forget` erases their whole
-    /// effect. The replayed cycle would be unfair without them.
+    /// Takes the enabled steps that change only data that the search ignores (see `Goals::forget`).
+    /// The replayed cycle would be unfair without them.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -230,8 +229,8 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `turn` until the run revisits the starting state of any call, which closes a cycle.
-    /// Returns the number of steps before that cycle.
+    /// Calls `turn` repeatedly, until it ends in a state where this or an earlier call began.
+    /// Returns the number of steps before the resulting cycle.
     fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
         for _ in 0..TURNS_MAX {
@@ -247,8 +246,8 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Repeats `cycle`, adding the deliveries and flushes that it would starve. Returns the number
-    /// of steps before the cycle, or `None` if the added actions break the cycle.
+    /// Repeats `cycle`, and makes it fair by adding starved deliveries and disk flushes. Returns
+    /// the number of steps before the cycle, or `None` if the added actions break the cycle.
     pub fn repeat_fairly(&mut self, cycle: &[Action]) -> Option<usize> {
         self.repeat(|replay| {
             let mut waiting = replay.system.enabled(replay.last());

@@ -22,15 +22,15 @@ pub struct Place {
     pub due: Mask,
 }
 
-/// An edge of the liveness graph: a timeout or request, and the deliveries and flushes it causes.
+/// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
 pub struct Exchange {
     pub to: Place,
-    /// The goals that were triggered but not yet reached on this edge, combined by `Goals::joined`.
+    /// The liveness goals that are unmet along this edge. See `Goals::joined`.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// Whether this edge counts towards the reported number of timeouts. False only for requests of
-    /// the client that starts after stabilisation (`NewWork`).
+    /// Whether reports count this edge as a timeout. Every edge counts, except a request from the
+    /// `NewWork` client.
     pub is_timeout: bool,
 }
 
@@ -41,7 +41,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The inputs and results of earlier calls to `starts`, for skipping duplicates.
+    /// The states that `Steps::starts` has already received or returned.
     started: Cache<()>,
 }
 
@@ -67,8 +67,8 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
     (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
 }
 
-/// The state after [`stabilisation`], or `None` if it is not quiescent. Skipping such a state is
-/// safe, because its pending flushes can also happen before stabilisation.
+/// Applies [`stabilisation`] to `state`. Returns `None` if a running process has unflushed writes.
+/// That loses no run, because the search also reaches the state in which they are flushed.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -98,9 +98,8 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// Creates a runner. If `is_symmetric`, it canonicalises states, and a [`Round`] tracks which
-    /// processes have campaigned. Otherwise it explores every permutation of each stored state,
-    /// without symmetry reduction.
+    /// Creates a runner. If `is_symmetric`, it uses symmetry reduction, and a [`Round`] tracks
+    /// which processes have campaigned. Otherwise it explores every permutation of each state.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -127,8 +126,8 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// Stabilises the stored state `tuple`, once for each set of processes that may stay down, and
-    /// returns the resulting states. May omit states that an earlier call returned.
+    /// Returns the states in which `tuple` can be just after stabilisation: one for each set of
+    /// processes that may stay down. May omit states that an earlier call returned.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }

@@ -16,8 +16,8 @@ pub struct Round {
 }
 
 impl Round {
-    /// Lists the possible `Round`s after `process` campaigns: this one continued, a new one, or
-    /// both. The list is empty if `process` must wait. `able` holds those that could campaign.
+    /// Lists the possible `Round`s after `process` campaigns. This round may continue, or a new one
+    /// may begin. Empty if `process` must wait. `able` holds the processes that can campaign now.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();

@@ -1,4 +1,4 @@
-//! Defines the ways in which the search of a property ends early, and builds the run for each.
+//! Defines the reasons why a search ends early, and builds the run to report for each reason.
 
 use super::exchanges::Unfinished;
 use super::graph::{Edge, Walker};
@@ -11,30 +11,30 @@ use crate::search::synchronous::{Mask, Node};
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// Up to this `novelty`, each new state adds 1: see `Walker::grown`. The limits are for `[liveness,
-/// safety]`. The safety limit is lower, because the history may keep growing.
+/// A path's `novelty` grows by 1 per new state up to this limit (see `Walker::grown`). Index 0 is
+/// for liveness. Index 1, for safety, is lower because the history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
 /// Once `novelty` exceeds `COUNTED_MAX`, each new state adds its size plus this many bytes.
 const OVERHEAD: usize = 256;
-/// Above this `novelty`, scaled by the memory limit, the state space is assumed to be infinite.
+/// A path with a higher `novelty` is assumed to be infinite. Scales with the memory limit.
 const NOVELTY_MAX: usize = 8 << 20;
 
 /// The steps after stabilisation, and the index at which the cycle begins, if there is one.
 pub type Steps = (Vec<TimedEvent>, Option<usize>);
 
-/// Why the search of a property has ended.
+/// Why the search ended early for a property.
 #[derive(Clone)]
 pub enum Ending {
-    /// A run violates the liveness property or its deadline. Holds `None` if no valid times were
-    /// found for the run's steps.
+    /// A run violates the liveness property or its deadline. The run is `None` if no valid
+    /// timestamps were found for its steps.
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
     /// A run delivers messages in an endless cycle, so no timer fires again.
     Cascade(Steps),
-    /// A run violates these properties of states or steps.
+    /// A run violates the safety properties in the mask.
     Unsafe(Steps, Mask),
-    /// One of the cases above occurred, but state-space reductions prevent rebuilding its run.
+    /// The search found a run to report, but state-space reductions prevent rebuilding that run.
     Unshown,
     /// The run to report has too many timeouts to be rebuilt.
     TooLong,
@@ -81,9 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Returns `novelty` increased for the new state at `node`. `novelty` measures the number and
-    /// size of the new states on the current path. Fails if it suggests an infinite state space. A
-    /// state that is new only in its clock zone does not count, because the set of zones is finite.
+    /// Adds the state at `node` to `novelty`, a measure of the number and size of the new states on
+    /// the current path. Fails if `novelty` suggests an infinite state space. A state that is new
+    /// only in its clock zone does not count, because the set of zones is finite.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

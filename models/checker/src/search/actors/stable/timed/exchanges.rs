@@ -34,18 +34,17 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::synchronous::{Mask, each};
 
-/// The id of a stored state. Only an exchange's first state and its *ends* (final, quiescent
-/// states) are stored.
+/// The id of a stored state. A search stores only its first state and its final, quiescent states.
 pub type State = u32;
 
-/// A state is encoded as `words`: a configuration (local states, history and down actors), then the
-/// fields at these offsets. They are the packed `Watch`, the id of the list of timers set so far,
-/// and the envelopes. Envelopes are sorted by link if links are ordered, else by `Route::rank`.
+/// A state is encoded as a list of integers (`words`). The local states, history and crashed actors
+/// come first. These offsets locate the rest: the liveness monitor, the timers started so far (as a
+/// list id), and the envelopes. Envelopes sort by link if links are ordered, else by `Route::rank`.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
 
-/// The search looks for a cycle at this depth, and whenever the depth has doubled.
+/// The search looks for a cycle at this depth, and at each higher power of two.
 const CYCLE_DEPTH_MIN: usize = 128;
 
 /// The id that stands for the client's timer in a list of timeouts.
@@ -88,8 +87,8 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
 /// The combined result of all runs from one state to quiescence.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which any of the runs sends a message. Only the partial-order reduction needs
-    /// them, so a safety search leaves this zero.
+    /// The links on which any of the runs sends a message. A safety search leaves this empty,
+    /// because it uses no partial-order reduction.
     links: Links,
     /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
     ends: u32,
@@ -110,7 +109,7 @@ struct Frame {
 
 #[derive(Default)]
 pub struct Exchanges {
-    /// The interned states. To save memory, each begins with a `Configuration` id.
+    /// The interned states. To save memory, each refers to its `Configuration` by id.
     kept: Lists,
     /// Interned, sorted lists of final states.
     pub ends: Lists,
@@ -125,7 +124,7 @@ pub struct Exchanges {
     events: Vec<Event>,
     /// Whether a known run is being rebuilt. Limits do not apply during the rebuild.
     pub is_replaying: bool,
-    /// The liveness properties that were waiting for their goal in some visited state.
+    /// The liveness properties whose goal was required but false in some visited state.
     pub due: Mask,
 }
 
@@ -133,8 +132,8 @@ fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
     all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
 }
 
-/// Appends the events that a state enables. Actors whose events probably form a persistent set come
-/// first, so that the partial-order reduction can skip the rest.
+/// Appends the enabled events, starting with those that probably form a persistent set. The
+/// partial-order reduction can then skip the rest.
 #[inline]
 fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
     let (first, network) = (events.len(), &words[all.width + NETWORK..]);
@@ -212,8 +211,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Updates the liveness monitor `before` on entering `configuration`. Adds the monitored
-    /// property to `self.due` if it is waiting for its goal.
+    /// Returns the liveness monitor's next state, given its old state (`before`) and the new
+    /// `configuration`. Adds the property to `self.due` if its goal is required but false.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -253,9 +252,8 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the encoded state `words`. Returns the links on which the step sends, and
-    /// the violated step properties that had no counterexample yet. A client's request bypasses the
-    /// network.
+    /// Applies `event` to the encoded state `words`. Returns the links on which messages were sent,
+    /// and the step properties violated for the first time. Client requests bypass the network.
     #[inline]
     fn step(
         &mut self,
@@ -470,8 +468,8 @@ impl Exchanges {
 
     /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `unused` holds the undelivered requests, and `needed` those that must still be delivered. A
-    /// request leaves `needed` once some state would ignore it, because it could have arrived then.
+    /// `unused` holds the undelivered requests. `needed` is the subset that would have had an
+    /// effect in every state so far. The rest are optional: they may have arrived and been ignored.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -512,8 +510,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds a path from `from` to `end`, one of the states that [`Self::ends_after`] found. The
-    /// events in `causes` get the delay `Some(0)`, and all others `None`.
+    /// Rebuilds a path from `from` to `end`, which must be a result of [`Self::ends_after`]. In the
+    /// path, the events in `causes` have a delay of zero, and all other events are untimed.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

@@ -42,10 +42,10 @@ pub struct Edge {
     /// in flight at stabilisation.
     timer: u32,
     end: State,
-    /// True if the liveness goal is outstanding at the timeout or in the deliveries that follow.
+    /// True if the run is waiting for the liveness goal at the timeout or during the deliveries.
     pub is_due: bool,
-    /// True if a goal that was outstanding before this edge stays unmet throughout the edge. Always
-    /// true unless the property is a leads-to.
+    /// For "P leads to Q", true if the run waits for Q before this edge and throughout it. For
+    /// other properties, always true.
     pub continues: bool,
 }
 
@@ -61,7 +61,7 @@ pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
     /// Caches the quiescent states that can follow a timeout, as an index into `exchanges.ends`.
-    /// The key is the configuration, the timer's id and the property's status (`Watch::word`).
+    /// The key is the actors' states, the timer's id and the property's encoded status (`Watch`).
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
@@ -69,18 +69,18 @@ pub struct Shared {
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. An ordinary node is `(configuration, zone, is_open)`. For "P
-/// leads to Q", `is_open` means that P has held and Q has not yet followed. A start node holds only
-/// the state in which the network stabilises, including the messages in flight.
+/// The zone graph of one property. A node is `(configuration, zone, is_open)`: the actors' states,
+/// the bounds on their timers, and whether "P leads to Q" is waiting for Q. A node from
+/// `Walker::start` instead holds the state at stabilisation, including the messages in flight.
 pub struct Graph {
     pub goal: Goal,
-    /// If true, zones omit timers that have only restarted themselves, and symmetry reduction
-    /// applies. The graph's paths are then not real runs.
+    /// Enables two reductions: symmetry, and omitting timers from zones (see "Free timers" above).
+    /// The graph's paths are then not real runs.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// For each configuration, the cached id of its list of pending timers (a `Shape`).
+    /// Caches the id of the list of pending timers (a `Shape`), indexed by `Configuration`.
     shapes: Vec<Option<u32>>,
 }
 
@@ -114,7 +114,7 @@ impl Graph {
         node
     }
 
-    /// Interns a node with no parent and no outstanding leads-to goal.
+    /// Interns a node that has no parent and is not waiting for the goal of a leads-to property.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
@@ -184,7 +184,7 @@ impl<'b> Walker<'_, 'b> {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
 
-    /// Whether the liveness goal is outstanding while time passes in `node`.
+    /// Whether the run is waiting for the liveness goal while time passes in `node`.
     pub fn is_due(&self, node: Node) -> bool {
         let (all, goal) = (&self.context.configurations, &self.graph.goal);
         (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
@@ -213,9 +213,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Returns the encoded state in which timer `id` expires, and the events that its expiry
-    /// causes: a timeout or, for `CLIENT`, the client's requests. If the model's `due` predicate
-    /// forbids the timeout, the timer restarts and there are no events.
+    /// Returns the encoded state in which timer `id` expires, and the resulting events. The timer
+    /// `CLIENT` sends the client's requests. An actor's timer causes a timeout if the model's `due`
+    /// predicate allows one, and otherwise only restarts.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -283,9 +283,8 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// Whether firing timer `id` and delivering the resulting messages only restarts that timer.
-    /// Returns `false` if the deliveries never end. `edges` reports that error when the timer
-    /// fires.
+    /// True if timer `id` restarts and nothing else changes after its timeout and the resulting
+    /// deliveries. False if the deliveries never end, which `edges` reports when the timer fires.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (

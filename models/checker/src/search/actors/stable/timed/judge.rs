@@ -2,8 +2,8 @@
 //!
 //! A *due edge* is an edge on which the goal is required but false. A cycle with a due edge is a
 //! violation. Otherwise the worst case is the longest path to a due edge, and it is unbounded if a
-//! cycle can reach a due edge. For a leads-to property, the search follows only the edges on which
-//! a trigger still awaits the goal. The targets of the other edges become new search roots.
+//! cycle can reach a due edge. For a leads-to property, the search follows an edge only if the goal
+//! is triggered and still unmet. The targets of the other edges become new search roots.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -18,7 +18,7 @@ use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 
-/// The maximum number of timeouts in a counterexample to a deadline. Scaled by the memory limit.
+/// The most timeouts that a reported deadline violation may have. Scales with the memory limit.
 const LATE_RUN_MAX: usize = 250_000;
 
 /// The value of `longest` for a node from which no run ever has to wait for the goal.
@@ -37,18 +37,18 @@ struct Labels {
     reachability: Reachability,
     /// Whether the search has visited each `Configuration` (a node without its clock zone).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case wait for the goal, in ticks from the latest possible arrival
-    /// at the node. The value is [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
+    /// For each node, the worst-case number of ticks until the goal holds, if a run enters the node
+    /// as late as possible. It is [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The roots still to be searched, each with its `novelty`: a weighted count of the new states
-    /// on the path to the root. `Walker::grown` uses it to detect a likely infinite state space.
+    /// The search roots still to visit, each with its `novelty`: the total size of the newly found
+    /// states on the path to it. A high novelty suggests an infinite state space.
     roots: VecDeque<(Node, usize)>,
-    /// `(latest possible arrival time, novelty)` for each node on the current path.
+    /// For each node on the current path, its maximum arrival time and its `novelty` (see `roots`).
     way: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.
@@ -61,7 +61,8 @@ enum Stop {
     Ended(Ending),
 }
 
-/// Checks all runs from `start`. Returns the longest wait for the goal, and the wait's first node.
+/// Checks all runs from `start`. Returns the worst-case time to the goal, and the node from which
+/// that time is measured.
 pub fn visit(
     walker: Walker<'_, '_>,
     results: &mut Results,
@@ -163,8 +164,8 @@ impl<'a, 'b> Judge<'a, 'b> {
         *self.labels.longest.get(node as usize).unwrap_or(&UNBOUNDED)
     }
 
-    /// Returns a run that still awaits the goal more than `limit` ticks after `root`, using as few
-    /// timeouts as possible. The caller guarantees that such a run exists.
+    /// Returns a run in which the goal is still unmet more than `limit` ticks after `root`. The run
+    /// has as few timeouts as possible. The caller guarantees that such a run exists.
     fn run_beyond(&mut self, root: Node, limit: i64, timeouts_max: usize) -> Result<Steps, Ending> {
         let mut segments = self.walker.run_to(root, usize::MAX)?;
         let (mut parents, mut edges) = (HashMap::from_iter([((root, 0), None)]), Vec::new());
@@ -177,8 +178,7 @@ impl<'a, 'b> Judge<'a, 'b> {
             self.walker.expand(node, &mut edges)?;
             let time = (time + self.walker.wait(node)).min(limit + 1);
             if let Some(last) = edges.iter().find(|it| it.is_due && time > limit) {
-                // Reset the time origin at the end of the path to `root`, because the wait is
-                // measured from there.
+                // Restart the clock at `root`, because the time to the goal is measured from there.
                 segments
                     .last_mut()
                     .into_iter()

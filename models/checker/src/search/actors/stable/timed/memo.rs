@@ -1,9 +1,9 @@
-//! A bounded cache of search results for the states between two timeouts. An evicted state is
-//! simply searched again.
+//! Caches search results for the states that occur between two timeouts. The cache is bounded, and
+//! an evicted state is searched again.
 
 use crate::search::fingerprint::Fingerprint;
 
-/// Limits the cache to 64 MiB. It grows further only if the deliveries after one timeout need more.
+/// A soft limit of 64 MiB. The cache exceeds it only if a single call of `ends_of` needs more.
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 
@@ -15,7 +15,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The total number of insertions. `recent` counts those of the current call of `ends_of`.
+    /// Counts all insertions. `recent` counts only the insertions since `ends_of` was last called.
     inserted: usize,
     pub recent: usize,
 }

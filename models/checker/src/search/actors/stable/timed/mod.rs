@@ -1,5 +1,5 @@
-//! Checks liveness with the timers' durations. The search covers the runs of
-//! [`PartialSynchrony`](crate::PartialSynchrony) after stabilisation, without the history.
+//! Checks liveness with timer durations. The search covers the synchronous phase of
+//! [`PartialSynchrony`](crate::PartialSynchrony), and omits the model's history from its states.
 //! `docs/evidence/reductions.md` describes its limits.
 //!
 //! A cycle on which the goal is ever false is a violation. Without such a cycle, the worst case is
@@ -56,17 +56,17 @@ pub struct Start {
     pub configuration: Configuration,
     /// The envelopes in flight.
     pub network: Vec<Id>,
-    /// The properties to check. `open` marks those already triggered but not yet satisfied.
+    /// The properties to check. `open` has the properties that are already waiting for their goal.
     pub properties: Mask,
     pub open: Mask,
 }
 
-/// The search state for one property. Paths in the reduced graph are not real runs, so reporting a
-/// run takes a second, unreduced search from the same `Start`.
+/// The search state for one property. A reduced `graph` has paths that are not real runs. To report
+/// a run, the search is therefore repeated from the same `Start` without reduction.
 struct Property {
     graph: Graph,
     results: Results,
-    /// The longest time to reach the liveness goal so far, in ticks, and where that run starts.
+    /// The slowest run found so far: its time to reach the goal, in ticks, and its first state.
     worst: Option<(i64, Start)>,
     ending: Option<(Ending, Start)>,
 }
@@ -126,7 +126,7 @@ impl Property {
     fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_>, start: &Start) {
         let search = |walker: Walker<'_, '_>, node| judge::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
-            // On a tie, prefer the earlier start, which usually has a shorter run.
+            // On a tie, prefer the lower `origin`, because the path to it is usually shorter.
             Ok((time, _))
                 if time > NEVER
                     && self
@@ -192,8 +192,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // The property was expected to fail, so the check may still pass. Keep searching the
-            // remaining runs, but only for endless chains of deliveries.
+            // An expected violation does not fail the check. The remaining runs must therefore
+            // still be searched, but only for infinite sequences of message deliveries.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -230,8 +230,8 @@ impl Timed {
             })
     }
 
-    /// Discards the violations and stop reasons of runs whose stabilisation point satisfies
-    /// `is_it`. The search must not be resumed afterwards.
+    /// Discards each violation and each `Ending` whose `Start::origin` satisfies `is_it`. The
+    /// search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));

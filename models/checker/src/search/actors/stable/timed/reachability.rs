@@ -1,4 +1,4 @@
-//! Finds the *settled* nodes, from which no run reaches an unmet liveness goal. A node is a
+//! Finds the *settled* nodes, from which no run ever has to wait for the liveness goal. A node is a
 //! *configuration* (a state without clock values) with a clock zone, as in timed automata.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
@@ -15,13 +15,13 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// The number of clock zones in one configuration at which `settles_by_hulls` is first tried. It is
-/// retried each time the number of expanded nodes doubles.
+/// `settles_by_hulls` first runs when one configuration (a state without clock values) has this
+/// many clock zones. It runs again each time the number of expanded nodes doubles.
 const HULLS_FROM: usize = 64;
-/// The budget of `settles_by_hulls`: this many hulls for each node that the exact search expanded.
+/// `settles_by_hulls` may compute this many convex hulls per node that `is_settled` has expanded.
 const HULLS_PER_NODE: usize = 16;
 
-/// An expanded node: `(configuration id, zone id, index of its parent in the list)`.
+/// `(configuration id, zone id, parent)`, where `parent` is an index into `expanded`.
 type Expanded = (u32, u32, Option<usize>);
 
 /// Caches the results of `is_settled`, as lists of clock zones indexed by configuration id.
@@ -32,8 +32,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// Returns `true` if no run from `root` reaches an unmet liveness goal. `novelty` is a weighted
-    /// count of the new configurations on the path to `root`, used to detect infinite state spaces.
+    /// True if no run from `root` ever has to wait for the liveness goal. `novelty` detects
+    /// infinite state spaces: it grows with each new discrete state on the path to `root`.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -74,8 +74,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // Visit new configurations depth-first, to detect an infinite state space early. Visit
-            // known configurations breadth-first, which finds their larger clock zones first.
+            // Visit new discrete states depth-first, to detect an infinite state space early.
+            // Revisit known ones breadth-first, because that finds larger clock zones sooner.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -107,8 +107,8 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that no run from the frontier `open` reaches an unmet liveness goal. Zones
-    /// with the same configuration and timers are over-approximated by their convex hull.
+    /// Tries to prove that no run from the frontier `open` has to wait for the liveness goal. Zones
+    /// with the same discrete state and timers are over-approximated by their convex hull.
     ///
     /// The proof succeeds if the hulls enable only timeouts that were already taken in `expanded`,
     /// because those timeouts are known to keep the goal true.

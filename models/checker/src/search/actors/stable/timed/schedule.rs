@@ -7,7 +7,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
 
-/// `lasso` unrolls a cycle at most this many times, until the timers' elapsed times repeat.
+/// The maximum number of times that `lasso` unrolls a cycle.
 const LAPS_MAX: usize = 1 << 12;
 
 /// A part of a run that takes no time: a timeout (or stabilisation) and the deliveries that follow.
@@ -35,8 +35,8 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Computes the latest possible time of each segment with Bellman-Ford. Time 0 is the last segment
-/// that has `restarts` set, or else the first segment.
+/// Schedules each segment as late as possible, using Bellman-Ford. Times are relative to the last
+/// segment with `restarts` set. If there is none, they are relative to the first segment.
 fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();

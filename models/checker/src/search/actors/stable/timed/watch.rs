@@ -1,4 +1,4 @@
-//! Tracks one liveness property through an *exchange*, the deliveries between two timeouts.
+//! Tracks the status of one liveness property from one timeout to the next.
 
 use crate::search::actors::ids::Goals;
 use crate::search::actors::ids::table::Id;
@@ -39,8 +39,8 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs `self` into one integer. The status [`Status::Left`] never changes again, so its
-    /// encoding omits `property`. Different properties can then share cached states.
+    /// Packs `self` into one integer. Omits `property` if the status is [`Status::Left`], because
+    /// that status is final. Different properties can then share cached states.
     pub fn word(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

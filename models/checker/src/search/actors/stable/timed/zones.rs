@@ -2,8 +2,8 @@
 //! Berthomieu and Menasche, *An enumerative approach for analyzing time Petri nets* (1983).
 //!
 //! No expiry is further ahead than the longest duration, so there are finitely many zones. The
-//! search for cycles compares zones by equality, because dropping an included zone could lose or
-//! invent a cycle.
+//! search for cycles merges only equal zones. Merging a zone into a larger one could lose or invent
+//! a cycle.
 
 use std::sync::Arc;
 
@@ -22,8 +22,8 @@ pub struct Zone {
     pub shape: Shape,
     /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
-    /// `latest[i]` is `max time(i) − max time(0)`. Times are measured from stabilisation, or from
-    /// the trigger of a leads-to property.
+    /// `latest[i]` is the maximum of `time(i)` minus the maximum of `time(0)`. Times are measured
+    /// from stabilisation or, for "P leads to Q", from the start of the wait for Q.
     latest: Vec<i64>,
 }
 
@@ -83,8 +83,8 @@ impl Zone {
         })
     }
 
-    /// Advances the present to position `now`, and builds a zone for the timers in `shape`. `kept`
-    /// returns `Ok(old position)` for an existing timer, and `Err(remaining time)` for a new one.
+    /// Builds a zone for the timers in `shape`, with row `now` of this matrix as the present.
+    /// `kept` returns `Ok(row)` for a timer that keeps its expiry, or else `Err(remaining time)`.
     fn moved(
         &self,
         now: usize,
@@ -130,7 +130,7 @@ pub struct Firing {
     pub restarts: bool,
 }
 
-/// The distinct zones and shapes, numbered from 0.
+/// Interns zones and lists of timers (`Shape`). Ids start at 0.
 #[derive(Default)]
 pub struct Zones {
     zones: Vec<Arc<Zone>>,
@@ -155,8 +155,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Renames each timer `i` of `zone` to `images[i]`. `shape` must list the new ids, and
-    /// determines their order.
+    /// Gives the `i`th timer of `zone` the id `images[i]`. The timer list `shape` must contain the
+    /// new ids, and determines their order.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
