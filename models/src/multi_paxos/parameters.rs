@@ -58,10 +58,10 @@ pub(crate) struct Parameters {
     /// Let a leader keep entries that its snapshot covers, for lagging followers
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub keeps_tail: bool,
-    /// Send no snapshot to a server that has the votes that it covers
+    /// Do not send a snapshot to a server that already has the same votes
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub snapshot_spans: bool,
-    /// Mark the log as chosen after this many newly chosen slots; 0 for only with a promise
+    /// Mark the log as chosen after this many newly chosen slots; with 0, only a promise marks it
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Send heartbeats (with --settles: also before stabilisation)

@@ -1,4 +1,4 @@
-//! State-based CRDTs, whose replicas merge their copies.
+//! State-based CRDTs, whose replicas merge their states.
 
 use std::collections::BTreeMap;
 

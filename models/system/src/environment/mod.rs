@@ -53,7 +53,8 @@ pub enum Campaigns {
     Leader,
 }
 
-/// The network, disks, timers and faults of a model. Every bound is a guard that disables actions.
+/// The network, disks, timers and faults of a model. A bound disables actions, unless its
+/// documentation says that it loses messages.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Environment {
     /// Delivery guarantees of the network

@@ -79,7 +79,7 @@ pub struct Deliveries<'a> {
     pub scratch: Scratch,
     pub seen: Seen,
     pub invariants: Invariants<'a>,
-    /// The indexes of the invariants found violated. `Runner::take_violated` empties this list.
+    /// The indexes of the violated invariants. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
     /// Maps a state to the quiescent states that it can reach, as an interned list (see `packed`).
