@@ -31,13 +31,13 @@
 //! # States and steps
 //!
 //! A state holds each process's volatile state (unless the process is down), its disk and its
-//! pending records. It also holds the messages in flight, the current partition, the application's
+//! unflushed writes. It also holds the messages in flight, the current partition, the application's
 //! view and the number of faults so far. The running timers are derived from the processes' states.
 //!
 //! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
 //! that disables actions, so the search never generates a state beyond a bound. For an action
 //! that leaves the state unchanged, `Model::next_state` returns `None`. [`explore`] and the command
-//! line still check step properties and `promises` on it, so it may end a counterexample.
+//! line still check step properties and `promises` on that action, so it may end a counterexample.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the
@@ -50,11 +50,11 @@
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
 //! * [`reduction`] checks that symmetry and the removal of obsolete messages lose no behaviour.
-//! * [`promises`] states what each message and each output implies about the step that makes it.
+//! * [`promises`] checks assertions about single steps, such as when a message may be sent.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
-//! * [`renumbering`] and [`other_words`] build finite quotients for unbounded ballots and terms.
-//! * [`framework`] chooses between a [`System`] and an [`ActorSystem`], the same instance in
-//!   Stateright's `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
+//! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.
+//! * [`framework`] runs a model as a [`System`] or as an [`ActorSystem`], which uses Stateright's
+//!   `ActorModel`. [`actor`] wraps a protocol as a plain `stateright::actor::Actor`.
 //! * [`adversary`] partitions a protocol's network, as in the proof of the CAP theorem.
 //! * [`mod@cost`] counts the messages, message delays and log writes of one decision.
 

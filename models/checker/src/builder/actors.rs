@@ -21,13 +21,13 @@ use crate::search::actors::{
 };
 use crate::search::as_stateright::AsStateright;
 
-/// These methods add properties that cannot read the network. On a duplicating network, such
-/// properties are checked by *subsumption*: the search skips a state if another differs from it
-/// only by having more messages. The search is often a thousand times smaller, but its
-/// counterexamples need not be shortest.
+/// These methods add properties that cannot read the network. On a duplicating network, the search
+/// can then use *subsumption*: it skips a state if it has found the same state with additional
+/// messages in flight. This often makes the search a thousand times smaller, but a counterexample
+/// may not be the shortest one.
 ///
-/// Subsumption requires that no property and no boundary reads the network. Otherwise the full
-/// search runs, and a note says why.
+/// If some property or the model's `within_boundary` may read the network, the checker visits every
+/// state instead (the *full search*). The report then says why.
 ///
 /// # Panics
 ///
@@ -69,9 +69,8 @@ where
         )
     }
 
-    /// Like [`always`](Self::always), but built from conditions that each have a *scope*: the
-    /// history, one actor or a pair of actors. The search evaluates each condition only once for
-    /// each distinct argument.
+    /// Like [`always`](Self::always), but built from *scoped* conditions. Each condition reads only
+    /// the history, one actor or a pair of actors. The search caches each condition's results.
     ///
     /// ```
     /// # use quorate_checker::stateright::actor::{Actor, ActorModel, Id, Out};
@@ -100,12 +99,12 @@ where
         self.scoped(name, make(Invariant(Vec::new(), PhantomData)).0, false)
     }
 
-    /// Like [`sometimes`](Self::sometimes), but built from separate conditions, as in
-    /// [`invariant`](Self::invariant).
+    /// Adds a reachability property, like [`sometimes`](Self::sometimes). The property holds if at
+    /// least one of its conditions is reachable. [`invariant`](Self::invariant) has an example.
     ///
     /// # Panics
     ///
-    /// If the witness has no condition.
+    /// If `make` adds no condition.
     #[track_caller]
     pub fn witness(
         self,
@@ -151,12 +150,11 @@ where
         self.typed(name, condition)
     }
 
-    /// Declares that the model's boundary and its own `always` and `sometimes` properties never
-    /// read the network.
+    /// Declares that the predicates defined on the `ActorModel` itself never read the network.
+    /// These are `within_boundary` and the `always` and `sometimes` properties.
     ///
-    /// The search tests the declaration by evaluating those predicates with and without the
-    /// messages in flight. The test can miss a wrong declaration, so the report lists the
-    /// declaration too.
+    /// The search evaluates those predicates with and without the messages in flight, and compares
+    /// the results. This test can miss a read, so the report also states the assumption.
     pub fn ignore_network(mut self) -> Self {
         self.check.scopes.is_declared = true;
         self.check.reduce = Some(explore_actor_tuples);
@@ -170,25 +168,25 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Checks liveness only in the runs that *stabilise*. Every property except a [`Liveness`] must
-    /// be added before this call. State and step properties cover the runs up to stabilisation,
-    /// unless you call [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
+    /// Checks liveness only in runs that *stabilise*: faults eventually stop, as the table shows.
+    /// Add all properties except [`Liveness`] ones before this call. Safety checks stop at
+    /// stabilisation, unless you call
+    /// [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
     ///
     /// | | before stabilisation | after it |
     /// | --- | --- | --- |
     /// | messages | as the model's network allows | each is delivered once |
     /// | crashes | as `max_crashes` allows | none; see [`Liveness::tolerating`] |
     /// | timers | fire at any time | fire only while no message or random choice is pending |
-    /// | bounds and the boundary | apply | are lifted |
+    /// | `bound`, `within_boundary` | apply | are ignored |
     ///
-    /// After stabilisation, timers fire in *rounds*: none fires again before every timer that is
-    /// [due](ModelCheck::due) has had its turn. [`with_durations`](ModelCheck::with_durations)
-    /// replaces that assumption by the timers' own ranges. An endless exchange of messages is a
-    /// violation.
+    /// After stabilisation, timers fire in *rounds* by default: each [enabled](ModelCheck::due)
+    /// timer fires once before any fires again. [`with_durations`](ModelCheck::with_durations) uses
+    /// the timers' durations instead. An endless chain of deliveries is a violation.
     ///
     /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search.
-    /// On a duplicating network, a [`Liveness`] property needs only the search by subsumption.
-    /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not a representative.
+    /// On a duplicating network, a [`Liveness`] property can use the smaller subsumption search.
+    /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
     ///
     /// To compile faster, begin with [`ModelCheck::new`]. The function [`actors`](crate::actors)
     /// adds a specialised search that partial synchrony does not use.
@@ -277,15 +275,15 @@ where
     }
 
     /// Bounds each actor's state until stabilisation: a step is disabled if the new state fails
-    /// `is_within`. A liveness check requires that the bound disables only timeouts and recoveries.
-    /// Each call adds a bound.
+    /// `is_within`. Liveness can be checked only if every step disabled in this way is a timeout or
+    /// a recovery. Each call adds a bound.
     pub fn bound(mut self, is_within: impl Fn(&A::State) -> bool + Send + Sync + 'static) -> Self {
         self.model_mut().bounds.push(Arc::new(is_within));
         self
     }
 
-    /// Disables the selected timers until stabilisation, so the safety check omits them. `name`
-    /// describes them in reports, for example "heartbeats". Each call adds timers.
+    /// Stops the matching timers from firing until stabilisation, where the safety check ends by
+    /// default. `name` labels them in reports, for example "heartbeats". Calls are cumulative.
     pub fn postpone(
         mut self,
         name: &'static str,
@@ -297,12 +295,11 @@ where
         self
     }
 
-    /// Sets the condition under which a timer may fire after stabilisation. By default, any running
-    /// timer may fire. An accurate failure detector, for example, is not due while its peer is
-    /// running. After several calls, a timer is due only if every `is_due` returns true.
+    /// Adds a guard on timeouts after stabilisation. A timer is *due*, and may fire, only if every
+    /// guard returns true. For example, to model an accurate failure detector, return false while
+    /// the monitored peer is running.
     ///
-    /// [With durations](Self::with_durations), a timer that expires while it is not due starts
-    /// again.
+    /// [With durations](Self::with_durations), a timer restarts if it expires but is not due.
     pub fn due(
         mut self,
         is_due: impl Fn(&Running<'_, A>, Id, &A::Timer) -> bool + Send + Sync + 'static,
@@ -311,13 +308,13 @@ where
         self
     }
 
-    /// Lets the timers expire within the ranges that `set_timer` gives them, instead of in rounds.
-    /// If a liveness property holds, the report also gives its exact worst-case time.
+    /// Makes each timer obey the range passed to `set_timer`. Without this call, timers take turns.
+    /// If a liveness property holds, the report gives the exact worst-case time to reach its goal.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.
-    /// Messages take no time, so each exchange of messages ends before the next timeout. That
-    /// excludes split votes and slow links, which [`sample`](Self::sample) covers.
+    /// Messages take no time, so all deliveries finish before the next timeout. Split votes and
+    /// slow links therefore never occur. Use [`sample`](Self::sample) to cover them.
     ///
     /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
     /// duration is not a multiple of the [resolution](Self::resolution). The model's own
@@ -372,21 +369,21 @@ where
         self
     }
 
-    /// Assumes that each link delivers its messages in order, as a TCP connection does. The
-    /// assumption applies from the first timeout after stabilisation, and implies
-    /// [`with_durations`](Self::with_durations). The search for an *eventually always* property can
-    /// then skip far more delivery orders. Models with five nodes usually need this.
+    /// Assumes that each link is FIFO, like a TCP connection, from the first timeout after
+    /// stabilisation onwards. The search for an *eventually always* property then explores far
+    /// fewer delivery orders. Models with five nodes usually need this assumption. Implies
+    /// [`with_durations`](Self::with_durations).
     pub fn ordered_links(mut self) -> Self {
         self = self.with_durations();
         (self.model_mut().durations.iter_mut()).for_each(|it| it.orders_links = true);
         self
     }
 
-    /// Declares which messages are *spent*: an actor in the given state ignores the message, and
-    /// will always ignore it. The search can then discard the message. Each call adds a predicate.
+    /// Lets the search discard obsolete (*spent*) messages. `is_spent(state, message)` declares
+    /// that the receiver ignores `message` from `state` onwards. Calls are cumulative.
     ///
-    /// A handler ignores a message if it neither calls `to_mut` nor sends anything. The search
-    /// verifies the hint, and runs again without it if it is wrong.
+    /// A handler ignores a message if it neither calls `to_mut` nor writes to `Out`. If the search
+    /// finds that a declaration is wrong, it starts again and keeps the messages.
     pub fn spent(
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
@@ -395,14 +392,14 @@ where
         self
     }
 
-    /// Extends the invariants and [`every_change`](ModelCheck::every_change) properties to the
-    /// phase after stabilisation. In that phase bounds are lifted, postponed timers fire, and each
-    /// [`Liveness`] property adds its clients and crashes. A property that may read the network is
-    /// skipped, with a warning.
+    /// Also checks invariants and [`every_change`](ModelCheck::every_change) properties after
+    /// stabilisation, unless they may read the network. A warning names each skipped property.
+    /// After stabilisation, `bound` and `postpone` no longer apply, and runs include the client
+    /// requests and crashed actors that each [`Liveness`] property specifies.
     ///
     /// This check tracks the history and the crashed actors, and explores every delivery order. It
-    /// can therefore cost several times as much as the liveness check. Without
-    /// [durations](Self::with_durations), it needs the full search.
+    /// can therefore cost several times as much as the liveness check. It can use subsumption only
+    /// if you call [`with_durations`](Self::with_durations).
     pub fn safety_after_stabilisation(mut self) -> Self {
         let scopes = &self.check.scopes;
         let (mut covered, mut skipped) = (Vec::new(), Vec::new());
@@ -437,16 +434,15 @@ where
         self.interchangeable_by(actors, |_| Renaming::by_rewrite())
     }
 
-    /// Declares that these actors differ only in their ids, as in `.interchangeable_by(0..3, |it|
-    /// it.state(|state, to| state.renamed(to)))`. The search by subsumption then visits only one
-    /// state among those that are equal up to a permutation of `actors`. Verdicts and worst-case
-    /// times stay the same. Each call adds a set of actors.
+    /// Declares that `actors` differ only in their ids. The subsumption search then treats states
+    /// as equal if they differ only by a permutation of `actors`. Verdicts and worst-case times
+    /// stay the same. Each call adds a set of actors. For example:
+    /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`.
     ///
-    /// The search checks that each step and each property is invariant under the permutations. If a
-    /// step or a property is not, the report names it, and the search runs again without symmetry.
-    /// If a large search has more than six permutations, liveness goals and
-    /// [unscoped](ModelCheck::invariant) properties are tested for symmetry only on a sample. The
-    /// report then says so. At most 720 permutations are used.
+    /// The search uses at most 720 permutations, and checks that steps and properties are symmetric
+    /// under them. If it finds an asymmetry, it reports it and runs again without symmetry. Some
+    /// predicates, such as liveness goals and `always`, read all actors at once. In a large search
+    /// with more than six permutations, their symmetry is only sampled, and the report says so.
     ///
     /// # Panics
     ///
@@ -500,8 +496,8 @@ where
     /// # Panics
     ///
     /// If the property has a duplicate name, names an unknown actor, or tolerates more crashed
-    /// actors than `max_crashes`. Also if it has a deadline or a client, and
-    /// [`with_durations`](Self::with_durations) has not been called yet.
+    /// actors than `max_crashes`. A property with a deadline or a client also causes a panic unless
+    /// [`with_durations`](Self::with_durations) was called first.
     #[track_caller]
     pub fn liveness(mut self, liveness: Liveness<A>) -> Self {
         let property = self.model_mut().add(liveness);
@@ -509,8 +505,8 @@ where
         self.with_property(property)
     }
 
-    /// Returns a model for Stateright's own checkers. The model never stabilises, and has only the
-    /// state properties.
+    /// Returns a model for Stateright's own checkers. It covers only the phase before
+    /// stabilisation, and has only the `always` and `sometimes` properties.
     pub fn for_stateright(&self) -> AsStateright<PartialSynchrony<A, C, H>> {
         let model = self.check.narrowed(&self.check.properties, false);
         let model = model.expect("the model has phases");

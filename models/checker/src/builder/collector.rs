@@ -18,8 +18,8 @@ const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the indexes of the liveness properties to measure. In each one's `downs`, keeps only the
-/// sets with `settings.down` crashed actors, or by default the largest sets.
+/// Returns the indexes of the liveness properties to measure. Filters their `downs` (the tolerated
+/// sets of crashed actors) by size. The size is `settings.down`, or by default the largest.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -157,8 +157,8 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // A distribution is empty if no run had to wait for the goal. Drop it, unless the user
-        // requested it with `settings.from` or all of the property's distributions are empty.
+        // A distribution is empty if no run had to wait for the goal. Keep a property's empty
+        // distributions only if it has no others, or if the user set `settings.from`.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
@@ -215,8 +215,8 @@ impl<'a> Collector<'a> {
 
     /// Runs every seed, and returns `(seed, wait)` for each run that had to wait for its goal.
     ///
-    /// Most runs stop once the goal has held for a while. If the goal becomes false again in a
-    /// longer run, stopping early is unreliable, so every seed is rerun up to the time limit.
+    /// Most runs stop early, once the goal has held for a while. A few continue to the time limit.
+    /// If the goal turns false again in one of those, every seed is rerun without stopping early.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

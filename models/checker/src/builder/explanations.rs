@@ -79,8 +79,8 @@ impl<M: Checkable> Check<M> {
             if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
                 property.kind = kind;
             }
-            // An `eventually` whose goal already holds in every initial state counts as a pass, as
-            // in Stateright. It is vacuous only if the model has no states.
+            // An `eventually` property is vacuous only if the model has no states. As in
+            // Stateright, it passes normally if its goal holds in every initial state.
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
             if property.name == SYMMETRIC {
                 (property.kind, property.vacuous) = ("reduction", false);
@@ -111,8 +111,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Notes which runs a verdict covers, such as "before stabilisation". The note is added when a
-    /// safety property holds or a reachability property has no example.
+    /// Adds a qualifier, such as "before stabilisation", to each safety property that holds and to
+    /// each reachability property that has no example.
     pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
         let Some(phases) = &self.phases else { return };
         let stabilises = report.has_liveness() || !throughout.is_empty();
@@ -156,8 +156,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Reports what the user's restrictions on `model` have excluded from the search. If they leave
-    /// nothing to check for a property, its verdict "holds" is marked as vacuous.
+    /// Reports what the user's restrictions on `model` have excluded from the search. Marks a
+    /// property as vacuous if it holds but the restrictions left it untested.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -255,8 +255,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property states that subsumption was sound. `Stop::Decided` makes it hold,
-        // because a replayed example or counterexample then confirms every other verdict.
+        // The last property states that subsumption was sound. After `Stop::Decided`, mark it as
+        // true, because every other verdict then rests on a replayed example or counterexample.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

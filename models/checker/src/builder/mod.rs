@@ -37,8 +37,8 @@ mod symmetry;
 use choices::Flags;
 use runner::Check;
 
-/// Prepares the check of an `ActorModel`. The check knows the actor types, so it is several times
-/// as fast as [`ModelCheck::new`] and needs less memory. It [stops early](ModelCheck::stop_early).
+/// Like [`ModelCheck::new`], but specialised for an `ActorModel`. The search is several times as
+/// fast and needs less memory. [`stop_early`](ModelCheck::stop_early) is on by default.
 ///
 /// ```no_run
 /// # use quorate_checker::stateright::actor::ActorModel;
@@ -88,7 +88,7 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
     ModelCheck::new(model).assert_properties()
 }
 
-/// A Stateright model with its own properties, and with those that you add.
+/// A builder that checks a Stateright model against its own properties and those that you add.
 ///
 /// The model's `eventually` properties are decided on all fair runs, including those that end in a
 /// cycle. The verdicts cover the states within the model's boundary: see
@@ -99,12 +99,12 @@ pub fn assert_properties<M: Checkable>(model: M) -> CheckReport {
 /// A plain model has weak fairness of its whole next-state relation: a run stops only if no action
 /// can change the state. An `ActorModel` has these assumptions instead:
 ///
-/// | actions | one class for each | strength |
+/// | actions | fairness applies separately to each | strength |
 /// | --- | --- | --- |
 /// | deliveries | envelope, or link if the network is ordered | weak; strong if the network is lossy |
 /// | timeouts | timer of an actor | weak |
 /// | recoveries | actor | weak |
-/// | random choices | key of an actor | weak |
+/// | random choices | actor and `choose_random` key | weak |
 ///
 /// Drops and crashes never have to happen, but they may repeat forever. Actions are told apart by
 /// `==`. A model that wraps an `ActorModel` needs [`actor_state`](Self::actor_state).
@@ -209,7 +209,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Adds the invariant "no deadlock": each state satisfies `is_final` or has a step to another
-    /// state. If the check was created by [`actors`], drops and crashes do not count as steps.
+    /// state. If this builder came from [`actors`], message drops and crashes are not such steps.
     ///
     /// # Panics
     ///
@@ -229,8 +229,8 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
-    /// Adds a fairness assumption. In an `ActorModel`, default fairness still applies to actions
-    /// that no added assumption covers. In other models, added assumptions replace the default.
+    /// Adds a fairness assumption. For an `ActorModel`, it replaces the default fairness only for
+    /// the actions that it covers. For other models, it replaces the default entirely.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
         self
@@ -270,20 +270,20 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Enables symmetry reduction. The search visits one state per `representative`, and uses one
-    /// thread. `--symmetry false` disables the reduction. Checking a liveness property also
-    /// disables it, because symmetry can hide a cycle.
+    /// Enables symmetry reduction, unless `--symmetry false` is given or a liveness property is
+    /// checked (symmetry can hide a cycle). The search treats states with the same `representative`
+    /// as one state, and uses one thread.
     ///
-    /// An additional verdict checks that each state and its representative agree on the state
-    /// properties and on the number of actions, and that their successors also agree. This check
-    /// detects many wrong symmetries, but not all.
+    /// The checker adds a property that tests the symmetry. A state and its representative must
+    /// satisfy the same state properties and have equally many actions, and so must their
+    /// successors. This test detects many wrong symmetries, but not all.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self
     }
 
-    /// Checks only the runs of at most this many steps (`--depth`). Safety then holds within that
-    /// bound. Any other property is undecided unless a run within the bound decides it.
+    /// Limits runs to this many steps (`--depth`). A safety verdict then covers only those runs.
+    /// Every other property stays undecided, unless one of those runs proves or refutes it.
     pub fn depth(mut self, steps: usize) -> Self {
         self.check.choices.flags.depth = Some(steps);
         self
@@ -297,7 +297,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Tells states apart only by `Hash`, as Stateright does (`--trust-hash`). This saves time and
-    /// memory, but merges different states that hash alike. [`actors`] does not need it.
+    /// memory, but merges states whose hashes collide. It is unnecessary if you use [`actors`].
     pub fn trust_hash(mut self) -> Self {
         self.check.choices.flags.trust_hash = Some(true);
         self

@@ -54,12 +54,12 @@ where
         self
     }
 
-    /// Searches one round at a time (`--rounds`), which scales to far more rounds and actors. The
-    /// search checks only safety and reachability, and only before stabilisation. Each property
-    /// must declare [what it reads](ModelCheck::invariant). Rounds need a [bound](Self::bound).
+    /// Searches one round (term, ballot or view) at a time, like `--rounds`. This scales to far
+    /// more rounds and actors. It checks only safety and reachability, and the model never
+    /// stabilises. Each property must declare [which state it reads](ModelCheck::invariant).
     ///
-    /// The history must not depend on the order of events in different rounds. If this or another
-    /// precondition fails, the checker says which, and falls back to the subsumption search.
+    /// The rounds must be [bounded](Self::bound), and history updates must commute across rounds.
+    /// If a precondition fails, the checker names it and falls back to the subsumption search.
     ///
     /// # Panics
     ///

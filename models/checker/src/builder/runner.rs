@@ -72,8 +72,8 @@ pub struct Phases<M: Model> {
     pub throughout: fn(&M) -> &[&'static str],
     /// The properties that are skipped after stabilisation, because they may read the network.
     pub skipped: Vec<&'static str>,
-    /// Whether the user set `representative` to canonicalise the `ActorModel`'s states. That
-    /// function is ignored, because it cannot permute the state added here, such as clocks.
+    /// Whether the user gave the `ActorModel` a `representative` function. The check ignores that
+    /// function, because it cannot permute the state that partial synchrony adds, such as clocks.
     pub had_representative: bool,
     pub restrictions: fn(&M) -> Restrictions,
     pub has_symmetry: fn(&M) -> bool,
@@ -87,8 +87,8 @@ pub struct Phases<M: Model> {
     pub has_durations: fn(&M) -> bool,
     /// Whether the actors give their timers durations, even if the check ignores the durations.
     pub sets_durations: fn(&M) -> bool,
-    /// The name and original kind of each property, for reports. Adapting a property to partial
-    /// synchrony can change its kind.
+    /// Each property's name, and its kind as the user declared it. Reports show this kind, although
+    /// the property may be checked as another kind under partial synchrony.
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
@@ -230,8 +230,8 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // With `timed_from_start`, stabilisation happens in the initial state. The `skipped`
-        // properties were therefore checked only in that state, so mark them undecided.
+        // The `skipped` properties are not checked after stabilisation. With `timed_from_start`,
+        // they were checked only in the initial state, so finding no witness proves nothing.
         let skipped = self
             .phases
             .iter()
@@ -278,8 +278,8 @@ impl<M: Checkable> Check<M> {
         }
         let mut defaults = match (self.default_strength, &self.actors) {
             (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // This default puts every action in one fairness class. Classes cannot overlap, so the
-            // default applies only if the user has added no fairness assumption.
+            // This default covers every action, so it would overlap with the user's assumptions. An
+            // action may belong to only one fairness class.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -307,8 +307,9 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// Returns a copy of the model that omits the runs which `properties` do not need. Returns
-    /// `None` unless the model is partially synchronous.
+    /// Copies a partially synchronous model, or returns `None` for other models. The copy
+    /// stabilises only if `decides_liveness`. It may omit message loss if no property reads the
+    /// network.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -376,8 +377,8 @@ impl<M: Checkable> Runner for Check<M> {
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut worst_runs = Vec::new();
-        // Pass `self.model`, not the restricted copy from `narrowed`. The report identifies a run
-        // by its action indexes, which differ in the copy.
+        // The report identifies each step by its index in the model's list of actions. Pass
+        // `self.model`, because the `narrowed` copy omits actions and so has other indexes.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {
@@ -475,8 +476,8 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // The Explorer cannot list the implicit `deliveries_end` property. If that property is
-            // violated or undecided, report it as the reason why the search is incomplete.
+            // The search adds the property `deliveries_end`, which the web UI cannot list. If that
+            // property is violated or undecided, report the search as incomplete.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

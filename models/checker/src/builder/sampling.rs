@@ -17,10 +17,10 @@ where
     C: Send + Sync + 'static,
     H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static,
 {
-    /// Samples runs with message delays, as the command `sample` does. Each run picks its delays,
-    /// timer durations and choices at random, and checks the invariants at every step. The state
-    /// space may be arbitrarily large. The model's bounds apply only to the
-    /// [initial faults](crate::Beginning::Faults).
+    /// Samples runs with message delays, as the command `sample` does. Delays, timer durations and
+    /// the actors' choices are random. Invariants are checked at every step. The state space may be
+    /// arbitrarily large. The model's bounds restrict only the [random
+    /// walk](crate::Beginning::Faults) that injects faults at the start of a run.
     ///
     /// # Errors
     ///
@@ -29,9 +29,10 @@ where
         sample(&self.check, settings)
     }
 
-    /// Removes the asynchronous phase. Use this if safety depends on clocks, as with leases. Timers
-    /// then respect their [durations](Self::with_durations) from the start, no message is lost, and
-    /// no actor restarts. All invariants and reachability properties are checked on these runs.
+    /// Makes the system synchronous from the start: timers respect their
+    /// [durations](Self::with_durations), no message is lost, and no actor restarts. All invariants
+    /// and reachability properties are checked on these runs. Use this if safety depends on clocks,
+    /// as with leases.
     ///
     /// The exhaustive search assumes zero message delay, so also [sample](Self::sample) the model.
     pub fn timed_from_start(self) -> Self {

@@ -13,8 +13,8 @@ struct Symmetry<M: Checkable> {
     representative: Representative<M::State>,
 }
 
-/// Returns a property that checks the declared symmetry. It is a step property, because a state
-/// property would never see the states that the symmetry reduction skips.
+/// Returns a property that checks the declared symmetry. The property tests transitions, because
+/// the states that the symmetry reduction skips appear only as targets of transitions.
 pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
@@ -33,8 +33,6 @@ pub fn is_symmetric<M: Checkable>(
 }
 
 impl<M: Checkable> Symmetry<M> {
-    /// Returns a sorted list with two facts for each state: its number of actions, and the
-    /// properties for which it is an example or a counterexample. A valid symmetry preserves both.
     fn facts(&self, model: &M, states: &[M::State]) -> Vec<(usize, Vec<usize>)> {
         let facts = |state| {
             let mut actions = Vec::new();
@@ -48,9 +46,9 @@ impl<M: Checkable> Symmetry<M> {
 
     /// Checks that a state and its representative behave alike.
     ///
-    /// Successors with equal representatives are paired off. The rest may still be symmetric,
-    /// because a representative need not be canonical (Stateright's is not when its sort has ties).
-    /// They are compared by their `facts`, and then by their own successors.
+    /// A successor of one matches a successor of the other if their representatives are equal.
+    /// Unmatched successors may still be symmetric (Stateright's representatives can differ if its
+    /// sort has ties), so the loop repeats the comparison on them.
     fn agrees(&self, model: &M, state: &M::State) -> bool {
         let other = (self.representative)(state);
         if other == *state {

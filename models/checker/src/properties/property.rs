@@ -50,11 +50,10 @@ pub enum Condition<M: Model> {
     SomeStep(OnStep<M>),
     /// On every fair run, true in some state (TLA+: `<>P`).
     Eventually(OnState<M>),
-    /// On every fair run and for each case: whenever `trigger` is true, `goal` is true in that
-    /// state or a later one (TLA+: `\A case : trigger ~> goal`).
+    /// On every fair run, whenever `trigger` is true, `goal` is true in that state or a later one.
+    /// This must hold for each index `i` in `0..cases` (TLA+: `\A i : trigger(i) ~> goal(i)`).
     LeadsTo {
-        /// The number of independent cases to check, such as one per process. The predicates
-        /// receive an index in `0..cases`.
+        /// The number of trigger/goal pairs, such as one per process. Each is checked separately.
         cases: usize,
         /// The states from which the goal must be reached.
         trigger: OnCase<M>,
@@ -227,7 +226,7 @@ impl<M: Model> Condition<M> {
 /// #     fn actions(&self, _: &u8, actions: &mut Vec<()>) { actions.push(()); }
 /// #     fn next_state(&self, state: &u8, _: ()) -> Option<u8> { (*state < 5).then_some(*state + 1) }
 /// # }
-/// // A counter that goes from 0 to 5. What a closure captures may differ from one claim to the next.
+/// // `Counter` counts from 0 to 5. Each property captures its own `bound`.
 /// let stays_below = |bound| Property::holds("it stays small", Condition::always(move |_: &Counter, state| *state < bound));
 /// let six = explore(&Counter, &[stays_below(6)], &[], &Options::default());
 /// assert!(six.verdicts[0].holds());
@@ -243,9 +242,9 @@ pub struct Property<M: Model> {
     pub condition: Condition<M>,
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// For a liveness property, identifies the states in which a model bound (such as a maximum
-    /// term) disables a step of the protocol. If every counterexample depends on such states, the
-    /// property is undecided rather than violated.
+    /// True in the states where a model bound (such as a maximum term) disables a protocol step. A
+    /// liveness property is undecided, not violated, if every counterexample has such a state in
+    /// its cycle. Other properties ignore this field.
     pub bound: Option<OnState<M>>,
 }
 
@@ -381,8 +380,8 @@ impl<M: Model> Claimed<M> {
         (&self.model, &self.properties, &self.fairness)
     }
 
-    /// Keeps only the properties in `names`, or all if it is `None`. Always keeps `SAME_STEPS`,
-    /// which checks that the state-space reduction is sound.
+    /// Keeps the properties in `names` and the soundness check of the state-space reduction
+    /// (`SAME_STEPS`). If `names` is `None`, keeps every property.
     #[doc(hidden)]
     pub fn select(&mut self, names: Option<&[&str]>) {
         let Some(names) = names else {

@@ -65,11 +65,11 @@ impl End {
 pub struct Panic<M: Model> {
     /// The panic message. The panic hook writes the source location to standard error.
     pub message: String,
-    /// A shortest run to the state in which the panic occurred. `None` if there was no state yet,
-    /// or if the search does not record runs.
+    /// A shortest run to the state in which the model panicked. `None` if the panic came before the
+    /// first state was built, or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action that caused the panic, during its execution or a check of its step or next state.
-    /// `None` if the panic occurred while examining the run's last state or listing its actions.
+    /// The action that was being executed, or whose step or next state was being checked. `None` if
+    /// the panic came from checking the last state of `run` or from listing that state's actions.
     pub action: Option<M::Action>,
 }
 
@@ -93,8 +93,8 @@ pub struct Run<M: Model> {
     pub initial: M::State,
     /// Each action with the state that it leads to.
     pub steps: Vec<(M::Action, M::State)>,
-    /// For an infinite run, the number of steps before its cycle. The remaining steps repeat
-    /// forever. If there are none, the run stutters in its last state.
+    /// For an infinite run, the index at which the cycle starts: `steps[cycle..]` repeats forever.
+    /// If that slice is empty, the run stutters in its last state.
     pub cycle: Option<usize>,
 }
 
@@ -158,8 +158,8 @@ pub struct Verdict<M: Model> {
     /// Whether the property holds.
     pub answer: Answer,
     /// Whether the property holds vacuously, which does not count as a pass. A liveness property is
-    /// vacuous if its goal is already true whenever its trigger is. *Always* is vacuous if the
-    /// model has no initial state. *Every step* is vacuous if the model has no step.
+    /// vacuous if no run ever has to wait for the goal. An `Always` property is vacuous if the
+    /// model has no initial state, and an `EveryStep` property if the model has no step.
     pub is_vacuous: bool,
     /// An example for a reachability property, or a counterexample for any other property. If a
     /// bound leaves a liveness property undecided, this is a finite run that reaches the bound.

@@ -1,4 +1,4 @@
-//! Replays each witness before it is reported. This check shares no code with the search.
+//! Replays each example or counterexample before it is reported, sharing no code with the search.
 //!
 //! The check compares whole states rather than fingerprints, and derives fairness from the model's
 //! actions. As in TLA+, a step from `s` to `t` counts for a fairness class if any action of that
@@ -12,14 +12,14 @@ use super::{Condition, Fairness, Property, Run, Strength, class_of};
 
 type ClassName = (usize, u64);
 
-/// Checks that `run` is a run of the model, and an example or a counterexample of `property`.
+/// Checks that `model` allows `run`, and that `run` is an example or counterexample of `property`.
 ///
 /// For a step property, the last action may be one for which `next_state` returns `None`. Such an
 /// action counts as a stuttering step.
 ///
 /// # Errors
 ///
-/// The reason why the run is not a witness.
+/// Says which of these checks failed.
 pub fn validate<M>(
     model: &M,
     property: &Property<M>,
@@ -62,8 +62,8 @@ where
     }
 }
 
-/// Finds a stuttering action that is a witness of the step property `property`. An action stutters
-/// if the model lists it in `state`, but `next_state` returns `None`.
+/// Finds a stuttering step that is an example or a counterexample of `property`. An action stutters
+/// if `Model::actions` lists it for `state`, but `next_state` returns `None`.
 pub(crate) fn stuttering_witness<M: Model<Action: Clone>>(
     model: &M,
     property: &Property<M>,
@@ -149,8 +149,7 @@ where
         match condition {
             Condition::Eventually(_) => !states.iter().any(&is_goal),
             Condition::LeadsTo { .. } => {
-                // The property is violated if a trigger state follows the last goal state, and the
-                // cycle has no goal state.
+                // In a violation, the trigger holds in some state, and the goal never follows.
                 let after = states.iter().rposition(&is_goal).map_or(0, |at| at + 1);
                 after <= begins && states[after..].iter().any(is_trigger)
             }
@@ -200,8 +199,8 @@ pub(crate) enum Treated {
     PutOffForEver,
 }
 
-/// Determines how a run that repeats `cycle` forever treats each fairness assumption. The first and
-/// last states of `cycle` must be equal.
+/// Classifies `cycle`, repeated forever, as fair or unfair under each assumption in `fairness`. The
+/// first and last states of `cycle` must be equal.
 pub(crate) fn treated<M>(model: &M, fairness: &[Fairness<M>], cycle: &[&M::State]) -> Vec<Treated>
 where
     M: Model,

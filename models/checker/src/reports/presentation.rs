@@ -54,9 +54,9 @@ pub struct Presentation {
     /// group is a heading and a space-separated list of flag names without leading dashes. A flag
     /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function takes an
-    /// instance or a mutant with its parameters, and returns the flags to apply. If this field is
-    /// `None`, the Explorer offers only bounded instances.
+    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function returns
+    /// the flags to apply. Its arguments are the opened instance or mutant, and the parameters. If
+    /// this field is `None`, the Explorer offers only bounded instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
     /// The instance that the front page opens for free play. `None` means the default instance.
     pub free_play_instance: Option<&'static str>,

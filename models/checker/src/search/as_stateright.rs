@@ -16,8 +16,8 @@ pub const PROPERTIES_MAX: usize = 32;
 const TO_THE_END: &str = "every state is visited";
 
 /// A model that exposes Quorate's state properties to Stateright. Step properties are omitted,
-/// because Stateright has none. Liveness properties are omitted, because Stateright reports a
-/// violation of *eventually* only where a run ends.
+/// because Stateright does not support them. Liveness properties are omitted, because Stateright
+/// detects a violation of `eventually` only in a terminal state.
 pub struct AsStateright<M: Model> {
     model: M,
     claims: Vec<Property<M>>,
@@ -30,8 +30,8 @@ pub struct AsStateright<M: Model> {
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 enum Purpose {
-    /// One of Stateright's checkers. These stop as soon as every property has a witness, so the
-    /// wrapper adds an always-true property to keep the search going.
+    /// An exhaustive search. Stateright stops once every property has an example or a
+    /// counterexample, so `AsStateright` adds an always-true invariant to keep it going.
     Search,
     /// The Explorer. Actions that do not change the state are omitted.
     Explore,

@@ -12,8 +12,8 @@ pub struct Ceiling {
 }
 
 impl Ceiling {
-    /// The bytes that a search may use before it must stop. The remaining third is reserved for
-    /// finishing the current breadth-first level and building the report.
+    /// The bytes that a search may use: two thirds of the limit. The rest is reserved for finishing
+    /// the current breadth-first level and building the report.
     pub fn usable(self) -> usize {
         self.bytes / 3 * 2
     }
@@ -77,8 +77,8 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// Whether the process is so close to a limit that the search must stop. The search has added
-    /// `grown` bytes of resident memory so far. Another `grown` bytes of address space must remain
+    /// True if the search must stop because a memory limit is near. `grown` is the growth of
+    /// resident memory during the search, in bytes. At least that much address space must remain
     /// free, because the allocator maps far more memory than it uses.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())

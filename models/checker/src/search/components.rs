@@ -1,9 +1,9 @@
 //! Finds strongly connected components, and decides which of them are fair.
 //!
-//! Every state has an implicit stuttering step, so a single state is also a component. A component
-//! is *fair* if a run that visits all of it infinitely often meets every fairness assumption. Each
-//! class of actions must either be taken inside the component, or be disabled in some member (weak
-//! fairness) or in every member (strong fairness).
+//! Every state has an implicit stuttering step, so a run can stay in a one-state component. A
+//! component is *fair* if a run that repeats all its steps forever meets every fairness assumption.
+//! Each assumption groups actions into classes. If the component has no step of a class, that class
+//! must be disabled in some member (weak fairness) or in every member (strong fairness).
 
 use super::graph::{Class, Graph, OUTSIDE, Step, UNFAIR};
 use super::segmented::{BitSet, Segmented};
@@ -38,8 +38,8 @@ pub fn fair_states(
     };
     let mut judge = Judge::new(graph, strengths);
     let mut search = Search::new(graph);
-    // If a component violates strong fairness, the offending states are removed. The remaining
-    // states are queued here to be searched again.
+    // A component may enable a strongly fair action but never take it. The states that enable the
+    // action are then removed, and the rest of the component is queued here for another search.
     let mut parts: Vec<Vec<Number>> = Vec::new();
     let mut settle = |component: &Component<'_>, parts: &mut Vec<Vec<Number>>| {
         if must.is_some_and(|must| !component.members().any(|state| must.contains(state))) {
@@ -128,9 +128,8 @@ const IS_NOT_ROOT: u32 = 1 << 31;
 /// Information Processing Letters 116, 2016), without recursion.
 struct Search<'a> {
     graph: &'a Graph,
-    /// One entry per state, which is 0 until the state is visited. While the state's component is
-    /// unfinished, the entry is the lowest index reachable from the state. Afterwards it is the
-    /// component's number. These numbers count down from `u32::MAX`.
+    /// One entry per state: 0 before the state is visited, then its low-link, and finally the
+    /// number of its component. Component numbers count down from `u32::MAX`.
     indices: Segmented<u32>,
     /// The depth-first path. Each entry holds a state with its `IS_NOT_ROOT` flag, and the index of
     /// the state's next step.

@@ -1,4 +1,4 @@
-//! Gives different fingerprints to values that hash alike.
+//! Gives different fingerprints to unequal values whose hashes collide.
 //!
 //! Unequal values can feed the same bytes to a hasher. For example, Stateright's sets and maps do
 //! not hash their length, so `({1}, {})` and `({}, {1})` collide. Two states therefore collide if
@@ -40,9 +40,8 @@ impl<T: Clone + PartialEq> Distinct<T> {
         Self { shards, bits }
     }
 
-    /// Returns a fingerprint that is unique to `value`. The first value with a given hash gets
-    /// `hash` itself. On a collision, the key is rehashed until it is free. Equal values must have
-    /// equal hashes.
+    /// Returns a fingerprint that is unique to `value`: starts from `hash`, and rehashes while a
+    /// different value owns the result. Equal values must have equal hashes.
     pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
         let (mut key, mut rank) = (hash, 0);
         let is_new = loop {

@@ -177,8 +177,8 @@ impl Classes {
         })
     }
 
-    /// Returns the strength and rank of each fairness class, indexed by class id. The rank is the
-    /// class's position in sorted order. Unlike the id, it does not depend on thread timing.
+    /// Returns each fairness class's strength and its position in sorted order, indexed by class
+    /// id. Unlike the id, the position does not depend on thread timing.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

@@ -8,8 +8,8 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of a pseudo-property that carries a run with unbounded growth to the report. The report
-/// shows the run, but does not list the property.
+/// The name of a pseudo-property. Its verdict holds a run in which the state keeps growing. The
+/// report shows the run, but does not list the property.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
 /// A search that has generated fewer states than this is not worth interrupting.

@@ -18,10 +18,8 @@ const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
-/// How long the search compares states with `==` before it relies on hashes alone.
-///
-/// With `FirstStates` or `WhileMemoryLasts`, the search never stops comparing if the model is an
-/// actor model or if a hash collision has been found.
+/// How long the search compares states with `==` before it relies on hashes alone. The limits
+/// `FirstStates` and `WhileMemoryLasts` do not apply to actor models or after a hash collision.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

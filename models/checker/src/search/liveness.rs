@@ -6,10 +6,10 @@
 //!
 //! | property | roots | allowed | must |
 //! | --- | --- | --- | --- |
-//! | eventually *goal* | initial states | without goal | |
-//! | *trigger* leads to *goal* | every state with trigger | without goal | |
-//! | infinitely often *goal* | every state | without goal | |
-//! | eventually always *goal* | every state | all | a state without goal |
+//! | eventually *goal* | initial states | *goal* is false | |
+//! | *trigger* leads to *goal* | *trigger* is true | *goal* is false | |
+//! | infinitely often *goal* | every state | *goal* is false | |
+//! | eventually always *goal* | every state | every state | *goal* is false |
 
 use std::collections::{HashMap, VecDeque};
 
@@ -70,8 +70,8 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No fair run violates the property, but `Claim::bound` or `Model::within_boundary` truncates
-    /// some runs. The field is a shortest path to a `Claim::bound` state, if a run reaches one.
+    /// No violation was found, but a bound of the model or `Model::within_boundary` cuts some runs
+    /// short. The field is a shortest path to a state where a bound disables a step, if any.
     Bound(Option<Vec<Number>>),
 }
 
@@ -155,8 +155,7 @@ impl Space<'_> {
         is_allowed && self.graph.is_expanded(state)
     }
 
-    /// Returns the states that a counterexample can visit once its violation has begun. The search
-    /// starts at the `is_root` states, and follows only `is_allowed` states.
+    /// Returns the states reachable from an `is_root` state through `is_allowed` states only.
     fn region(&self, claim: &Claim<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
@@ -242,8 +241,6 @@ impl Space<'_> {
         None
     }
 
-    /// Reconstructs the path from an initial state to `state`. It follows `from` back to the state
-    /// where the violation begins, and then follows the breadth-first parents.
     fn way_back(&self, state: Number, from: &Segmented<Number>) -> Vec<Number> {
         let mut way = vec![state];
         let mut at = state;
@@ -260,7 +257,7 @@ impl Space<'_> {
     }
 
     /// Builds a fair cycle through `start` within the strongly connected component `members`. The
-    /// cycle visits a state in `must`, if given. It is empty if the run may stutter at `start`.
+    /// cycle visits some state of `must`, if given. An empty cycle means stuttering at `start`.
     fn cycle(&self, start: Number, members: &BitSet, must: Option<&BitSet>) -> Vec<Step> {
         let mut open = Open::new(self, members, must);
         open.visit(start);
@@ -283,8 +280,8 @@ impl Space<'_> {
         cycle
     }
 
-    /// Returns a shortest path within `members` that ends in a state or step that `is_wanted`
-    /// accepts. `is_wanted(state, None)` tests a state, and `Some(step)` tests an outgoing step.
+    /// Returns a shortest non-empty path within `members` to a wanted state or step. `is_wanted`
+    /// gets `(state, None)` for a state, and `(source, Some(step))` for a step.
     fn walk(
         &self,
         start: Number,
@@ -384,8 +381,7 @@ impl<'a> Open<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// Records that the cycle steps from `from` to `to`. Every action that leads from `from` to
-    /// `to` counts as taken, and so satisfies its fairness class.
+    /// Records a step of the cycle. For fairness, all actions from `from` to `to` count as taken.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

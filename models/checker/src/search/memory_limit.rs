@@ -8,10 +8,9 @@ use super::ceilings::Ceilings;
 /// The minimum interval between readings of the resident memory. Each reading costs a system call.
 const READ_EVERY_MICROS: u64 = 2_000;
 
-/// A limit on how much the resident memory of the process may grow during one search. It is also
-/// exceeded when the process nears a limit that the operating system enforces.
-///
-/// Memory that was resident before does not count: earlier searches leave interned values behind.
+/// Limits the growth of resident memory during one search. The limit is on growth because earlier
+/// searches leave interned values behind. `is_exceeded` also returns true when the process nears a
+/// memory limit of the operating system.
 #[derive(Debug)]
 pub struct MemoryLimit {
     bytes_max: usize,
@@ -32,8 +31,8 @@ impl MemoryLimit {
         }
     }
 
-    /// Whether the limit is exceeded. `allocated` is the known size of the search in bytes. It is
-    /// checked separately, because the allocator may reuse pages that were already resident.
+    /// Whether the limit is exceeded. `allocated` is the search's own count of its bytes. Resident
+    /// growth alone could be too low, because the allocator may reuse pages that are resident.
     pub fn is_exceeded(&self, allocated: usize) -> bool {
         if allocated > self.bytes_max {
             return true;

@@ -12,19 +12,18 @@ use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witnes
 use super::{FingerprintBits, Options, Settings};
 use crate::properties::{Exploration, Fairness, Parts, Property};
 
-/// Maps a state to a symmetric state. The result need not be canonical: two symmetric states may
-/// map to different representatives.
+/// Maps a state to a member of its symmetry class. Members of one class may give different results.
 pub type Representative<S> = fn(&S) -> S;
 
 /// Visits every reachable state of `model`, and decides each property. Liveness properties assume
 /// `fairness`.
 ///
-/// The results, apart from time and memory, do not depend on the number of threads unless a limit
-/// stops the search or the model panics. The run to a panic may vary, but its length does not.
+/// The thread count affects only time and memory, unless a limit stops the search or the model
+/// panics. The run that leads to a panic may vary, but its length does not.
 ///
-/// The states of an `ActorModel` are compared with `==`. So are the first 16,384 states of any
-/// other model. If two of those differ but hash alike, all later states are compared too. Otherwise
-/// `Hash` is trusted. If states hash alike, the choice among counterexamples may depend on timing.
+/// The search detects hash collisions by comparing states with `==`. For an `ActorModel`, it always
+/// does so. For other models, it stops comparing if the first 16,384 states have no collision.
+/// After a collision, the choice among counterexamples may depend on timing.
 ///
 /// # Panics
 ///
@@ -63,8 +62,8 @@ where
         // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
         // first, and the state counts would vary.
         settings.options.threads = 1;
-        // Diagnosing nondeterminism needs all successors of a state, but the stepper omits those in
-        // symmetry classes that it has already seen.
+        // Do not report nondeterministic steps as violations. That needs all successors of a state,
+        // but the stepper omits a successor if it has already seen a symmetric one.
         settings.names_nondeterminism = false;
     }
     let identities = &Identities::new(&settings);

@@ -1,13 +1,13 @@
 //! Builds the quotient of a model, in which states that differ only by renaming are equal.
 //!
-//! Ballots and terms only grow, so repeated elections never return to a state, and a search for
-//! cycles cannot decide liveness. However, protocols only compare and increment these numbers. A
-//! [`Quotient`] treats states with the same canonical form as one equivalence class, and expands
-//! the first state that it finds in each class.
+//! Ballots and terms only grow, so repeated elections never revisit a state. Cycle detection
+//! therefore cannot decide liveness. However, protocols only compare and increment these numbers,
+//! so the numbers can be renamed to a canonical form. A [`Quotient`] groups the states with the
+//! same canonical form into an equivalence class, and expands only the first state found in each.
 //!
 //! * **Claim:** equivalent states have equivalent futures, so the search needs only one of them.
-//! * **Condition:** the canonical form *commutes* with steps: equivalent states have equivalent
-//!   successors, by actions of the same fairness classes. They also agree on every property.
+//! * **Condition:** equivalent states agree on every property and have equivalent successors.
+//!   Corresponding actions have the same fairness class.
 //! * **Check:** [`Quotient::commutes`] tests one state, and [`Quotient::same_steps`] tests a sample
 //!   of the classes (1 in 8) during a search.
 //!
@@ -27,12 +27,11 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// The soundness check samples one in this many equivalence classes, because checking a class's
-/// steps takes several times as long as finding the class.
+/// `has_same_steps` compares transitions for only one equivalence class in `ASKED`, because the
+/// comparison takes several times as long as finding the class.
 const ASKED: u64 = 8;
 
-/// Whether the equivalence class of `canonical` is in the sample that [`Quotient::has_same_steps`]
-/// checks in full.
+/// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.
 #[doc(hidden)]
 pub fn is_sampled(canonical: &impl Hash) -> bool {
     FixedState::default().hash_one(canonical) % ASKED == 0
@@ -131,9 +130,9 @@ impl<M: Comparable> Quotient<M> {
 }
 
 impl<M: Comparable> Quotient<M> {
-    /// Whether `state` and its canonical form have matching steps. Two steps match if they lead to
-    /// equivalent states, have the same fairness class, and agree on each step property in
-    /// `claims`.
+    /// True if `state` and its canonical form have matching steps. Two steps match if they lead to
+    /// equivalent states, fall under the same fairness constraint, and give the same result for
+    /// each step property. `claims` lists the properties.
     pub fn commutes(
         &self,
         state: &M::State,
@@ -189,11 +188,11 @@ impl<M: Comparable> Quotient<M> {
         )
     }
 
-    /// Tests that equivalent states behave alike. `other` maps the canonical form to a second
-    /// member of `class`. Both members must agree on the state properties in `claims`.
+    /// Tests that equivalent states behave alike. `other` must map the canonical form to an
+    /// equivalent state. Those two states must agree on each state property listed in `claims`.
     ///
-    /// For one class in eight, chosen by hash, this also checks [`commutes`](Quotient::commutes)
-    /// for the second member and for the representative that the search expands.
+    /// For one class in eight, chosen by hash, [`commutes`](Quotient::commutes) must also hold for
+    /// two states: the result of `other`, and the state that `class` wraps.
     pub fn has_same_steps(
         &self,
         class: &Representative<M::State>,
@@ -316,9 +315,9 @@ impl<M: Comparable> Quotient<M> {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
     }
 
-    /// Whether each initial state and each successor of `class` agrees with its canonical form on
-    /// all properties. Successors are checked from their parent, because the search discards a
-    /// state if it has already seen an equivalent one.
+    /// True if canonicalisation preserves every property's value in the initial states and in the
+    /// successors of `class`. Testing only `class` itself would miss states, because the search
+    /// keeps just one state per class.
     fn agrees(&self, class: &Representative<M::State>) -> bool {
         let (model, properties) = (&self.model, self.model.properties());
         let states = [model.init_states(), model.next_states(class.canonical())];
@@ -383,8 +382,8 @@ impl<M: Comparable> Model for Quotient<M> {
     /// Returns the model's own properties (at most 64), plus a check that the canonical form
     /// preserves them.
     ///
-    /// If the model has an `eventually` property, a second check is added. While the goal is false,
-    /// no step may link two distinct but equivalent states. The quotient would hide their cycles.
+    /// If the model has an `eventually` property, adds a second check: a state with an unmet goal
+    /// must not step to a different state in its class. The quotient would hide such cycles.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

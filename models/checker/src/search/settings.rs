@@ -9,8 +9,8 @@ use super::Options;
 use super::identities::Comparison;
 use crate::properties::Exploration;
 
-/// The search algorithm for a protocol's model. A model that does not meet the conditions of
-/// subsumption always gets the full search.
+/// The search algorithm for a protocol's model. If subsumption is chosen but the model does not
+/// meet its soundness conditions, the checker falls back to `Full`.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, clap::ValueEnum)]
 #[non_exhaustive]
 pub enum Search {
@@ -29,7 +29,7 @@ pub enum Search {
     Merging,
 }
 
-/// All settings of a search: the [`Options`], and the settings added after `Options` was released.
+/// All settings of a search, including its [`Options`].
 ///
 /// `Options` cannot gain fields, because programs construct it with struct literals. A new search
 /// option is a field of this struct, with a default.
@@ -74,8 +74,8 @@ pub struct Settings<'a> {
     pub(crate) explains_search: bool,
     /// The state limit. A search that exceeds it stops with `End::Memory`.
     pub(crate) states_max: usize,
-    /// The search sets this flag when it exceeds `states_max`. The reported state count cannot
-    /// replace the flag, because that count omits the states explored after the network stabilises.
+    /// The search sets this flag when it exceeds `states_max`. Callers cannot infer this from the
+    /// reported state count, which omits the post-stabilisation states.
     pub(crate) exceeds_states_max: Option<&'a AtomicBool>,
     /// The depth limit. States this many steps from an initial state are not expanded, and the
     /// search ends with `End::Boundary`.
@@ -161,8 +161,7 @@ impl<'a> Settings<'a> {
         }
     }
 
-    /// Tells the user why the full search is used instead of subsumption, if such notes are
-    /// enabled.
+    /// Prints why the full search replaces subsumption, if `explains_search` is set.
     #[doc(hidden)]
     pub fn decline(&self, why: &str) {
         if self.explains_search && self.search != Search::Full {

@@ -9,7 +9,7 @@
 //! Testing, ISSTA 2012). The probability of a kind does not depend on how many actions of that kind
 //! are enabled.
 //!
-//! A witness is shrunk by removing actions for as long as it remains a witness (A. Zeller, R.
+//! A *witness* (an example or a counterexample) is shrunk by delta debugging (A. Zeller, R.
 //! Hildebrandt: Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002).
 
 use std::collections::HashSet;
@@ -39,9 +39,9 @@ const LIMITS_EVERY: usize = 1 << 12;
 /// The time limit for shrinking a run.
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
-/// Takes random walks, and checks each state and step. The verdicts and runs do not depend on the
-/// number of threads, unless a limit is reached. The simulation ends at the first walk with a
-/// witness for `options.stop_at`. Without that option, it ends at the first unexpected violation.
+/// Takes random walks, and checks each state and step. If `options.stop_at` names a property, stops
+/// at its first example or counterexample. Otherwise stops at the first unexpected violation. The
+/// number of threads affects the verdicts and runs only if a limit is reached.
 #[doc(hidden)]
 pub fn simulate<M>(
     model: &M,
@@ -302,8 +302,7 @@ where
             && let Some(mut fork) = current
         {
             let Some(next) = self.step(&mut fork, &mut branches, walk) else {
-                // At a dead end, branch from an earlier state. Stop instead if this walk has
-                // already found the witness that ends the simulation.
+                // At a dead end, branch from an earlier state, unless the simulation is ending.
                 current = branches.branch_off(walk).filter(|_| !walk.is_last);
                 continue;
             };
@@ -373,8 +372,8 @@ where
         None
     }
 
-    /// Records `walk` as the witness of each property that `is_shown` accepts. An existing witness
-    /// is replaced only by a walk with a lower seed.
+    /// Records `walk` as the example or counterexample of each property for which `is_shown` is
+    /// true. Each property keeps the walk with the lowest seed.
     fn judge(&self, walk: &mut Walk<M>, is_shown: impl Fn(&Property<M>) -> bool) {
         for (property, shown) in self.properties.iter().zip(&self.shown) {
             let is_known = |shown: &Option<Walk<M>>| {

@@ -36,12 +36,12 @@ pub enum StaterightSearch {
 /// [`End::Boundary`], and a property without a witness is undecided.
 ///
 /// A search that is interrupted or reaches a limit is not exhaustive. If the model panics, no
-/// property is decided. Only the panic message is reported, because Stateright does not record the
-/// run.
+/// property is decided. The panic is reported without a run, because Stateright records none.
 ///
 /// # Panics
 ///
-/// If there are more than [`PROPERTIES_MAX`](crate::PROPERTIES_MAX) properties over states.
+/// If the number of `Always` and `Sometimes` properties exceeds
+/// [`PROPERTIES_MAX`](crate::PROPERTIES_MAX).
 pub fn check_with_stateright<M>(
     model: M,
     properties: &[Property<M>],
@@ -118,14 +118,14 @@ where
         frontier: 0,
         elapsed: start.elapsed(),
     };
-    // Skip the discoveries after a panic. Stateright rebuilds their paths by running the model,
-    // which could panic again.
+    // Do not call `discoveries()` after a panic. It reruns the model to rebuild the examples and
+    // counterexamples, so it could panic again.
     let mut discoveries = match end {
         End::Panicked => HashMap::new(),
         _ => checker.discoveries(),
     };
-    // `is_stopped` stops the workers by disabling all actions. Set it only now, because
-    // `discoveries()` needs the actions to rebuild the paths.
+    // Setting `is_stopped` disables all actions, which stops the workers. This must come after
+    // `discoveries()`, which replays actions.
     (checker.model().is_stopped).store(true, Ordering::Relaxed);
     let over_states = properties.iter().filter(|property| {
         matches!(

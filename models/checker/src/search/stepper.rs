@@ -53,12 +53,12 @@ pub trait Stepper<M: Model>: Send {
     /// Holds `state` until the next `clear`. Returns the `candidate` index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Appends `i` to `containing` if the set `planes[i]` contains `state`. Every call receives the
-    /// same `planes`.
+    /// Each `Plane` names a set of states. Appends to `containing` the index of each set that
+    /// contains `state`. Every call receives the same `planes`.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
-    /// Whether to store a state's outgoing steps for the liveness check. Must return `true` if a
-    /// liveness property is triggered in the state, or earlier on any path to the state.
+    /// Whether to store a state's outgoing steps for the liveness check. Must return `true` for
+    /// each state that triggers a liveness property, and for all states reachable from it.
     fn keeps_steps(&self, _state: &[Self::Word]) -> bool {
         true
     }
@@ -80,8 +80,8 @@ pub trait Stepper<M: Model>: Send {
     fn clear(&mut self);
 }
 
-/// Identifies a set of states that the liveness check needs. The first field is the property's
-/// index. The second selects a trigger/goal pair, because a leads-to property can have several.
+/// Identifies a set of states that the liveness check needs. Field 0 is the property's index. A
+/// leads-to property can have several (trigger, goal) pairs, and field 1 is the pair's index.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Plane {
     /// The states that meet the goal.
@@ -198,7 +198,7 @@ impl<'a> Successors<'a> {
         self.generated += 1;
     }
 
-    /// Records a step to the state that the stepper holds at index `candidate`. `class` computes
+    /// Records a step. `candidate` is the stepper's index for the successor state. `class` computes
     /// the step's fairness class, and is called only if the search checks liveness.
     #[inline]
     pub fn step(

@@ -1,12 +1,11 @@
-//! Searches for a single run that uses all of the given protocol features.
+//! Searches for one run that exercises all of the given protocol features and faults.
 //!
-//! A model's state does not record which features a run has used, because that would enlarge the
-//! exhaustive search. This search therefore pairs each state with the set of features and faults
-//! seen so far. A `Sign` detects each of them.
+//! A `Sign` detects one feature or fault in a step. This search pairs each state with the set of
+//! signs seen so far. The model's own states omit that set, to keep the exhaustive search small.
 //!
-//! The search follows seeded random paths, and prefers to continue from the states with the largest
-//! sets. Each path postpones a random subset of the features and faults. Otherwise an early fault
-//! could exhaust a model bound, such as the number of terms, before a feature is used.
+//! The search follows seeded random paths, and prefers to extend those that have seen the most
+//! signs. Each path avoids a random subset of the signs for as long as it can. Otherwise an early
+//! fault could use up a bounded resource, such as terms, before a feature is exercised.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::Hash;
@@ -40,8 +39,8 @@ impl Sign {
 /// Maps a step to a bit mask of the `Sign`s that it matches, or to `None` to skip the step.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
-/// Whether a single run uses all `count` features and faults. `shown` returns those that one step
-/// uses, as a bit mask. The result is `None` if the search gives up after `states_max` states.
+/// Whether some run exercises all `count` features and faults. `shown` maps a step to a bit mask of
+/// the ones that it exercises. Returns `None` if the search gives up after `states_max` states.
 pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     model: &M,
     count: usize,

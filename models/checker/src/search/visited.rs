@@ -73,13 +73,13 @@ const SHARDS: usize = 1 << SHARD_BITS;
 const LOAD_MAX: f64 = 0.85;
 /// The growth factor. It is small, because empty slots count against the memory limit.
 const GROWTH: f64 = 1.2;
-/// When one shard is full, every shard with at most `1 / FREE_PART` of its capacity free grows too.
-/// Shards grow together because each resize blocks all threads.
+/// A shard is nearly full if at most `1 / FREE_PART` of its capacity is free. When one shard fills
+/// up, all nearly full shards grow with it, because each pause for growth blocks all threads.
 const FREE_PART: usize = 32;
 const CAPACITY_MIN: usize = 8;
 
-/// A table slot, which is read without a lock. `number` is written last, and the other fields are
-/// invalid while it is `VACANT`.
+/// A table slot. Readers take no lock, so a writer sets `number` last. The other fields are invalid
+/// while `number` is `VACANT`.
 struct Entry<F: Stored> {
     fingerprint: F::Words,
     number: AtomicU32,

@@ -21,8 +21,8 @@ use crate::reductions::reduction::{KIND, SPENT};
 
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
-/// Runs checks on an `ActorModel`. Stateright's searches and both Explorers execute it directly.
-/// Quorate's search runs the `System` instead, and verifies that both models take the same steps.
+/// Runs checks on a `System` wrapped in an `ActorModel`. The Explorer UIs and Stateright run the
+/// wrapper. Quorate's search runs the `System`, and verifies that both take the same steps.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -106,8 +106,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Downgrade the unconfirmed violation to undecided (`None`). With random walks, keep
-            // the violation, because undecided would count as a pass.
+            // Report the unconfirmed violation as undecided (`None`), except after random walks,
+            // where an undecided property counts as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

@@ -3,9 +3,9 @@
 //! The reader cannot know whether the write happened, so either a client waits forever or the read
 //! is stale (S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent,
 //! Available, Partition-tolerant Web Services*, SIGACT News 33(2), 2002, Theorem 1). This module
-//! does not prove the theorem. It decides which guarantee one protocol gives up, for each partition
-//! and pair of processes. For a stale read, it also confirms that the reader's side can take the
-//! same steps without the write.
+//! does not prove the theorem. For each partition, writer and reader, it decides whether a protocol
+//! gives up consistency or availability. After a stale read, it also confirms that the processes on
+//! the reader's side can take the same steps in a run that has no write.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
@@ -236,8 +236,8 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers let the processes detect the partition. `link_max` stops blocked messages
-    // from piling up. Unblocked links never fill, because timers wait for all deliveries.
+    // Accurate timers let the processes detect the partition. `link_max` bounds the links that
+    // cross the partition. Other links never fill, because timers wait until those links are empty.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -350,8 +350,8 @@ impl Siege<'_> {
         (given_up, is_decided(exploration.end))
     }
 
-    /// Checks indistinguishability: replays the reader's side of `run` in a system where nothing
-    /// was written. Returns whether that side takes the same steps and gives the same response.
+    /// Replays `run` without the write, and only on the reader's side of the partition. True if
+    /// that side can take the same steps, ends in the same states and gives the same response.
     fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
         let system = self.subject.system();
         let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);
@@ -381,8 +381,6 @@ impl Siege<'_> {
     }
 }
 
-/// Partitions the network as soon as the processes are ready, before the first request. If
-/// [`System::when`] finds no ready state, the partition begins in `start`.
 fn cut_when_ready<P, S>(
     system: &System<P, Adversary<S>>,
     start: SystemState<P, Adversary<S>>,

@@ -47,7 +47,7 @@ struct Added {
 /// far as the environment allows it, they also assume that timers fire, writes complete, processes
 /// recover, partitions heal and the system stabilises. Faults never have to happen.
 ///
-/// Timers that wait for quiescence are strongly fair. All other assumptions use weak fairness.
+/// All of this is weak fairness, except that timers are strongly fair if they wait for quiescence.
 #[derive(Clone, Debug)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ProtocolCheck<P: Protocol + 'static> {
@@ -98,8 +98,8 @@ where
         self
     }
 
-    /// Lets a timer fire only if `permits` is true. This bounds a protocol whose timers increase a
-    /// term or a ballot. A liveness property that fails only at this bound is undecided.
+    /// Lets a timer fire only if `permits` is true, for example to bound terms or ballots. A
+    /// liveness property is undecided if it fails only in runs that reach this bound.
     pub fn bound_timers(
         mut self,
         permits: impl Fn(ProcessId, &P::State, &P::Timer) -> bool + Send + Sync + 'static,
@@ -166,8 +166,8 @@ where
         self
     }
 
-    /// Checks liveness under partial synchrony, which may begin in any state: see [`settle`]. After
-    /// stabilisation, `bound_timers` no longer applies and every request is eventually submitted.
+    /// Checks liveness under partial synchrony ([`settle`]): the system may stabilise in any state.
+    /// From then on, `bound_timers` does not apply and every request is eventually submitted.
     /// Assumptions added with `fairness` are ignored. The flag `--settles` turns this on and off.
     pub fn settles(mut self, settling: Settling<P>) -> Self {
         self.settling = Some(settling);
@@ -267,8 +267,8 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // Accurate timers fire only when the system is idle. They need strong fairness,
-        // because one process's retransmissions can disable the others' timers infinitely often.
+        // Accurate timers, and all timers after stabilisation, wait for quiescence. They need
+        // strong fairness, because another process's retransmissions can keep disabling them.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

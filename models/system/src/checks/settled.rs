@@ -171,8 +171,8 @@ pub(super) fn note_coverage(
             Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
             _ => continue,
         };
-        // Annotate only expected, non-vacuous passes. On other verdicts, a `reason` would replace
-        // the report's default explanation.
+        // Add the line only if the property holds, was expected to hold, and is not vacuous. Other
+        // verdicts have a default explanation, which a non-empty `reason` would hide.
         let holding = (report.check.properties.iter_mut())
             .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
         for verdict in holding.filter(|it| it.name == outline.name) {
@@ -217,8 +217,8 @@ impl Notes {
             .for_each(|it| report.note_settled(it));
         for verdict in &mut report.check.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
-                // Replace the first line of the reason with `why`. The default line would wrongly
-                // blame a bound of the model.
+                // Replace the first line of `reason` with `why`. That line wrongly says that a
+                // bound of the model left the property undecided.
                 let run = verdict.reason.split_off(verdict.reason.len().min(1));
                 verdict.reason = [vec![why.clone()], run].concat();
             }

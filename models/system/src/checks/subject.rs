@@ -76,11 +76,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
     }
 }
 
-/// A version of [`quorate_checker::explore()`] that is specialised for systems, and several times
-/// as fast. The results are the same, except that step properties also see stuttering steps.
+/// A version of [`quorate_checker::explore()`] for `System` models that is several times as fast.
+/// The results are the same, except that step properties are also checked on stuttering steps.
 ///
-/// After [`settle`](crate::settle), the search skips states that a stored state subsumes, and
-/// checks liveness from every stored state.
+/// If the model was set up with [`settle`](crate::settle), the search may skip a state if a stored
+/// state differs only by extra messages in flight. Liveness is checked from every stored state.
 ///
 /// # Panics
 ///
@@ -183,8 +183,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// Recognises a built-in reduction by the address of its canonicalisation function, because the
-    /// reduction's caches are valid only for that function.
+    /// Identifies the model's reduction by comparing function addresses. A built-in reduction has
+    /// caches that are valid only for its own canonicalisation function.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

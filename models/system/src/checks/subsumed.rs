@@ -20,15 +20,15 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties with an unconfirmed violation. The search stopped early, and found the
-    /// violation in a merged state (`Mode::Merging`), which may be unreachable.
+    /// The properties that a `Mode::Merging` search found violated before it stopped early. These
+    /// violations may be spurious, because a merged state may be unreachable.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
-/// Checks the properties with the subsumption search. Under `Mode::Merging` a witness may be
-/// spurious, so its property stays undecided. `inspect` is called after the safety search, with
-/// `true` if that search was exhaustive: see [`subsumption::search`].
+/// Checks the properties with [`subsumption::search`]. `Mode::Merging` over-approximates, so in
+/// that mode a property with an example or a counterexample stays undecided. `inspect` is called
+/// after the safety search, with `true` if that search was exhaustive.
 ///
 /// # Errors
 ///
@@ -149,9 +149,9 @@ fn confirmed(
     })
 }
 
-/// Returns `Declined` to request a search without subsumption. It does so if no step changes a
-/// process, because the properties may then hold vacuously. It also does so if a property that may
-/// read the whole state is undecided, unless another property has already failed the check.
+/// Requests a search without subsumption, by returning `Declined`, in two cases:
+/// * No step changes a process, so the properties may hold vacuously.
+/// * A property is undecided because it may read the whole state, and no verdict fails the check.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -173,8 +173,8 @@ fn refuse_open<M: Model>(
     }
 }
 
-/// Tries to replace each counterexample with a shortest one, using a full search with a state
-/// limit. Returns the names of the properties whose counterexamples were not replaced.
+/// Tries to replace each counterexample with a shortest one, by a bounded search without
+/// subsumption. Returns the names of the properties whose counterexamples were not replaced.
 fn use_shortest<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -209,8 +209,7 @@ fn without_liveness<'p, 'a>(
     &properties[..first.unwrap_or(properties.len())]
 }
 
-/// Runs [`search_in_full`] as the fallback when subsumption does not apply. Adds an undecided
-/// verdict for each property that this search skips.
+/// Runs [`search_in_full`], and reports the properties that it skips as undecided.
 pub(super) fn search_instead<'a>(
     parts @ (_, properties, _): Parts<'_, 'a>,
     settings: &Settings<'_>,
@@ -230,7 +229,7 @@ pub(super) fn search_instead<'a>(
 }
 
 /// Searches without subsumption. Skips liveness if the model has both partial synchrony
-/// (`tables.settles`) and a reduction such as symmetry, because the result would be unsound.
+/// (`tables.settles`) and a reduction such as symmetry, because that check would be unsound.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

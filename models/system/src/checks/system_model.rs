@@ -110,8 +110,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // Under symmetry reduction, only the subsumption search (`Mode::Exact`) checks liveness. Force
-    // that search if a mutant is expected to violate a liveness property.
+    // Under symmetry reduction (`is_on_orbits`), only the subsumption search checks liveness. Force
+    // that search if `request.target`, the property expected to fail, is a liveness property.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -136,8 +136,8 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` tests the reductions on all cached steps, which must not include any
-            // post-stabilisation step. So run it first, on a search that never stabilises.
+            // `inspect` checks the reductions on every cached step, and must see only
+            // pre-stabilisation steps. So first run a search that never stabilises, and inspect it.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -235,8 +235,8 @@ impl SystemModel {
         built
     }
 
-    /// Checks that messages discarded as obsolete (spent) have no effect. Returns the seconds taken
-    /// and the verdict. If `options` is given, also searches for a counterexample.
+    /// Checks that obsolete (*spent*) messages have no effect. Returns the seconds taken and the
+    /// verdict. If the check fails and `options` is given, searches for a counterexample.
     fn check_spent(
         &self,
         subject: &dyn Subject,
@@ -301,8 +301,8 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // `Mode::Confirming` runs only after the reductions passed their soundness checks in
-        // `Mode::Merging`. Do not repeat the checks if they would delay a liveness verdict.
+        // The reductions already passed `inspect` in `Mode::Merging`, which precedes
+        // `Mode::Confirming`. Skip the second `inspect` if it would delay a liveness verdict.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
@@ -314,8 +314,8 @@ impl SystemModel {
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // Report the unreduced state count only if each orbit was counted once. Random walks
-            // and an unsound symmetry both break that condition.
+            // `in_orbits` is the state count without symmetry reduction. It is valid only if each
+            // orbit was counted once, which is not so after random walks or if `SAME_STEPS` failed.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -324,19 +324,19 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = spent {
-            // Omit the Explorer URL. The counterexample needs obsolete messages to stay in flight,
-            // and the Explorer keeps them only for mutants.
+            // Omit the link to the web Explorer, which could not replay the counterexample. The
+            // Explorer discards obsolete (spent) messages unless it is showing a mutant.
             verdict.address = None;
             check.properties.push(verdict);
         }
         report
     }
 
-    /// Proves invariants on an over-approximation that merges states. If a property gets an example
-    /// or a counterexample, an exact search rechecks it, because the run may be spurious.
+    /// Proves invariants on an over-approximation that merges states. An example or a
+    /// counterexample may then be spurious, so a search without merging rechecks that property.
     ///
-    /// All properties are rechecked if a reduction failed its soundness check. The same applies if
-    /// an invariant failed in a post-stabilisation state, which only a liveness search can reach.
+    /// The second search rechecks every property if a reduction did not pass its soundness check,
+    /// or if an invariant failed in a post-stabilisation state (only a liveness search gets there).
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
         // Only an exact search can produce a run that shows unbounded growth or a queue overflow.

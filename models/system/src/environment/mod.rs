@@ -145,8 +145,8 @@ impl Environment {
     }
 
     /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process start elections.
-    /// This is the case under [`Campaigns::Leader`] if timers never become accurate. A plain
-    /// `System` has no such restriction.
+    /// True if `campaigns` is [`Campaigns::Leader`] and timers never become accurate. With the same
+    /// settings, a plain `System` lets every process start elections.
     pub fn has_one_campaigner(&self) -> bool {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }

@@ -1,4 +1,4 @@
-//! Checks that spent messages, which the search removes as obsolete, really have no effect.
+//! The search discards obsolete ("spent") messages. This module checks that they have no effect.
 //! `reductions::forgetting` lists the four conditions to check, and proves that they suffice.
 
 use std::collections::BTreeSet;
@@ -134,8 +134,8 @@ impl Checked {
     }
 }
 
-/// The condition under which a rule discards a given message as obsolete. The sender, the receiver
-/// and the application (`view`) must each be in a set of states, given as an index into `Sets`.
+/// A condition for discarding one message as obsolete. It holds if the sender, the receiver and the
+/// application (`view`) are each in a given set of states. Each `u32` is an index into `Sets`.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -156,8 +156,8 @@ struct Inquiry<'a> {
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches `is_answered_in_vain`. The key is `(message, rule, reply, mask)`, where `mask` holds
-    /// the rules that may discard the reply.
+    /// Caches whether the reply to an obsolete message is also obsolete. The key is
+    /// `(message, rule that discards it, reply, mask of the rules that may discard the reply)`.
     answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -327,8 +327,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers each obsolete message in `messages` to process `at`, and checks the effects. The
-    /// process states in `group` share their volatile state, so testing the first is enough.
+    /// Delivers the obsolete `messages` to process `at`, and checks the effects. All states in
+    /// `group` have the same volatile part, so delivering in state `group[0]` is enough.
     fn deliver_to(
         &mut self,
         at: usize,
@@ -358,8 +358,8 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// Lists each `(rule, state)` such that `rule` may discard `self.messages[number]` when its
-    /// receiver, process `at`, is in `state`. Considers only the states in `group`.
+    /// `group` holds states of process `at`, the receiver of `self.messages[number]`. Pairs each
+    /// rule with each of those states in which the rule may discard the message.
     fn spent_at(
         &self,
         at: usize,
@@ -375,8 +375,8 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Whether the reply `answer` is obsolete in every state that its receiver can be in. `number`
-    /// is the index of the obsolete message that caused the reply. `part` is the replier's state.
+    /// Message `number` is obsolete under `rule`, and a process in state `part` replies with
+    /// `answer`. Returns true if `answer` is obsolete too, in every possible state of its receiver.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),

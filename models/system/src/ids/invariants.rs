@@ -22,8 +22,8 @@ pub struct Invariants<'a> {
 }
 
 impl<'a> Invariants<'a> {
-    /// Selects up to 64 invariants from the first `count` properties. An invariant qualifies if it
-    /// reads one process or one pair of processes at a time.
+    /// Selects the invariants that read only one process, or one pair of processes, at a time.
+    /// Considers the first `count` properties, and selects at most 64.
     pub fn new(subject: &'a dyn Subject, count: usize) -> Self {
         let safety = outlines(subject).take_while(|it| !it.kind.is_liveness());
         let (open, scopes): (Vec<_>, Vec<_>) = (safety.take(count).enumerate())
@@ -50,8 +50,8 @@ impl<'a> Invariants<'a> {
 
     /// Checks a state of the stabilised system, and appends the violated invariants to `violated`.
     ///
-    /// Pass `changed` if `state` differs from an already checked state in only that process. Then
-    /// only that process and its pairs are looked up in the cache.
+    /// `changed = Some(p)` means that only process `p` differs from an already checked state. The
+    /// cache lookup then covers only `p` and the pairs that include `p`.
     #[inline]
     pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>, violated: &mut Vec<usize>) {
         if self.open.is_empty() {

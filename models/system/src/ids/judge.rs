@@ -1,8 +1,8 @@
 //! Evaluates properties on one thread of a search, and caches the results.
 //!
-//! A property's *scope* declares what it reads, such as one process at a time. Each distinct input
-//! of that kind (an *argument*) is evaluated once. A *witness* is a counterexample to an invariant,
-//! or an example for a reachability property.
+//! A property's *scope* declares what it reads, such as one process at a time. The property is
+//! evaluated once per distinct value that it reads (an *argument*). A *witness* is a counterexample
+//! to an invariant, or an example for a reachability property.
 
 use std::sync::atomic::Ordering;
 
@@ -153,7 +153,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Appends to `witnessed` each state property for which `class.state` is an example or a
-    /// counterexample. Skips the parts that are unchanged from `parent`, which was already checked.
+    /// counterexample. `parent` must already be checked, because data shared with it is skipped.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -196,8 +196,8 @@ impl<'a> Judge<'a> {
     /// Appends to `witnessed` each per-message property for which one of `messages` is an example
     /// or a counterexample. `tuple` is the state without its messages.
     ///
-    /// Each message comes with its index on its link. That index selects a bit in a cached mask, so
-    /// one cache entry covers 64 messages.
+    /// Each message is paired with its `slot`, which numbers it among the messages with the same
+    /// sender and receiver. A cache entry has one bit for each of 64 slots.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -248,8 +248,8 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // These properties are assertions on `Protocol::step`. Skip them while the flag is
-                // false. That is safe, because a failing step sets the flag before being cached.
+                // A `Promise` is an assertion on `Protocol::step`. Skipping it is safe, because a
+                // violating step sets `has_broken_promise` before being cached.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -265,8 +265,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Evaluates each liveness predicate in `planes` on the state in `class`. Appends the indexes
-    /// of the true predicates to `containing`.
+    /// Evaluates `planes` (the goals, triggers and bounds of liveness properties) on one state.
+    /// Appends the index of each true predicate to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -281,8 +281,8 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Cache only the predicates that read `AllButNetwork`. Liveness needs a predicate's
-                // value, but the other scopes' caches record only which inputs were checked.
+                // Cache a predicate only if its scope is `AllButNetwork`. Liveness needs the
+                // predicate's value, and the caches for other scopes store no values.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -341,8 +341,7 @@ fn with_outboxes(system: &IdSystem<'_>, state: &[Id], [low, high]: Key) -> Key {
     [hash as u64, (hash >> 64) as u64 | 1]
 }
 
-/// Records where a state differs from its parent. A changed process or outbox at index `i` sets bit
-/// `i % 64` of its mask.
+/// Where a state differs from its parent. Bit `i % 64` is set if process or outbox `i` changed.
 #[derive(Clone, Copy)]
 struct Difference {
     processes: u64,
@@ -388,8 +387,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Calls `visit` with a cache key for each part of `state` that `reads` selects, such as each pair
-/// of processes. `new` is the difference from the parent state, and unchanged parts are skipped.
+/// Calls `visit` with a cache key for each predicate argument in `state`, such as each pair of
+/// processes for `Reads::EachPair`. May skip an argument if `new` shows that it is unchanged.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

@@ -1,8 +1,8 @@
 //! Applies the network's rules to the messages that one process has in flight.
 //!
-//! The messages are kept in canonical order. A FIFO network sorts them by receiver and then by time
-//! of sending, and other networks sort them by value. The functions are generic over `Handle` so
-//! that [`Outbox`](crate::Outbox) can use them too.
+//! The messages are sorted by receiver. Ties are in sending order on a FIFO network, and in order
+//! of value on other networks. The functions are generic over `Handle`, so they work on both
+//! message ids and the typed messages of an [`Outbox`](crate::Outbox).
 
 use std::cmp::Ordering;
 
@@ -124,8 +124,8 @@ pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>
     losses.map(|tails| tails.concat()).collect()
 }
 
-/// Keeps the newest `link_max` messages of each link, and returns `(kept, lost)`. Spent (obsolete)
-/// messages are counted separately, so they never displace a live message.
+/// Returns `(kept, lost)`. Each link keeps its newest messages: up to `link_max` obsolete ones
+/// (`is_spent`) and up to `link_max` others. An obsolete message thus never displaces a useful one.
 pub fn push_out<H: Handle>(
     in_flight: &[H],
     link_max: u8,

@@ -2,15 +2,15 @@
 //!
 //! Each distinct process state, outbox, message and view (application history) has an [`Id`] and a
 //! record in the [`Tables`]. A system state is a short vector of ids ([`state`]). A step looks up
-//! the successor of each id that it affects. On a miss, the step runs the protocol or the
-//! application through [`Code`], and caches the result.
+//! the successor of each affected id in a cache. On a miss, it runs the protocol or the application
+//! through [`Code`].
 //!
 //! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
 //! therefore computed from values and content hashes, never from ids.
 //!
-//! The per-step assertions in `crate::promises` are evaluated once, when the step is cached.
-//! The tables are freed with their `System`. Interned values are never freed, so a memory limit
-//! counts only the growth during a search.
+//! Assertions on `Protocol::step` (`crate::promises`) run only on a miss. The tables are freed with
+//! their `System`, but interned values are never freed. A search's memory limit therefore counts
+//! only the memory added during that search.
 
 use std::cmp::Ordering;
 
@@ -81,8 +81,8 @@ pub enum Action {
 }
 
 impl Action {
-    /// Returns the process that takes this action, and its input. No other process can change.
-    /// Returns `None` if the action affects only the environment.
+    /// Returns the only process that this action can change, and the input to that process. Returns
+    /// `None` if the action affects only the environment.
     #[inline]
     pub fn input(self) -> Option<(ProcessId, Input)> {
         Some(match self {
@@ -193,8 +193,8 @@ pub trait Code {
     /// Returns [`crate::Application::progress`] for a process, and the size for a `Part::View`.
     fn progress(&self, part: Part) -> u32;
 
-    /// Sets bit `r` of `rules[i]` if rule `r` considers `message` obsolete in the state `parts[i]`.
-    /// `party` selects the `Application::is_past_for_*` method to call.
+    /// Sets bit `r` of `rules[i]` if `Application::is_past_for_<party>` is true for rule `r`,
+    /// `message` and `parts[i]`. `parts` holds states of the sender, receiver or application.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
     /// Copies the messages `sent` with other ballots or terms, to test the obsolete-message rules.
@@ -238,8 +238,8 @@ pub struct Scratch {
     /// Whether to hide the network from the predicates that allow timers to fire. The subsumption
     /// search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// Whether outputs are left out of the application's history between stabilisation and the
-    /// `NewWork` client's first request. Set only if no liveness goal reads that history.
+    /// If set, outputs do not change the application's state (`VIEW`) until the `NewWork` client
+    /// submits its first request. Set only after stabilisation, and only if no goal reads `VIEW`.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,

@@ -1,5 +1,5 @@
-//! Wraps every system in one `stateright::Model` type, so that generic code (replay, validation,
-//! random walks and reports) is compiled only once.
+//! Defines a single `stateright::Model` type that can wrap any `System`. Generic code (replay,
+//! validation, random walks and reports) is then compiled only once.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -49,8 +49,8 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Whether `state` is still an example or a counterexample for `property` when restricted to
-    /// `processes`. The property's `Scope` must allow omitting the other processes.
+    /// Removes all but `processes` from `state`, and tests whether the result is an example or a
+    /// counterexample for `property`. The property's `Scope` must allow that removal.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -386,8 +386,8 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // These properties assert something about each `Protocol::step` call. They can skip steps
-        // while `has_broken_promise` is false, because a failing step sets it before being cached.
+        // A `Promise` is an assertion on each `Protocol::step` call. A failing call sets this flag
+        // before its result is cached, so there is no violation to find while the flag is false.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }
@@ -402,8 +402,8 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
         let reads = outline.goal.reads.clone();
         Arc::new(move |model, from, action, to| {
             let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
-            // `from == to` means either a stuttering step or an action blocked by a full link. Only
-            // the former counts as a step.
+            // An unchanged state counts as a step if the action stutters, but not if a full link
+            // blocked the action.
             let is_step = from.ids != to.ids || {
                 let system = subject.system();
                 can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)

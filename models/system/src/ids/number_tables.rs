@@ -7,8 +7,8 @@ use super::derived::Derived;
 use super::index::Records;
 use super::row::Row;
 
-/// A ballot or a term that canonicalisation may rename, as `(value, tag)`. The tag identifies the
-/// owning process or the kind of number.
+/// A ballot or a term, as `(value, tag)`. Canonicalisation may change the value. The protocol's
+/// model chooses the tag, which identifies the number's owning process or its kind.
 pub type Number = (u64, u16);
 
 /// The interned sets of ballots or terms, and the interned renamings.
@@ -23,8 +23,8 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: Row<1, 16>,
-    /// Caches the renaming for states with exactly these ballots or terms. The key encodes the
-    /// renaming's other inputs: the `Form`, `Counters::crashes` and `Counters::stable`.
+    /// Caches how to renumber a state that contains exactly this set of ballots or terms. The key
+    /// packs the target `Form`, the state's crash count and its `stable` flag.
     pub renamings: Row<1, 4>,
 }
 

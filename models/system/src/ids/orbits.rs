@@ -1,9 +1,8 @@
-//! Finds the representative of an orbit under permutations of interchangeable processes.
+//! Picks one representative from each *orbit*: a set of states that are equal up to symmetry.
 //!
-//! The representative is the orbit's smallest state. States are ordered by content hashes, so the
-//! choice is deterministic. Each process and each outbox has a *signature*: the smallest hash among
-//! its permuted copies. Only permutations that sort the signatures are compared. Usually just one
-//! permutation does so.
+//! Each process and each outbox has a *signature*: the smallest hash among its permuted copies. A
+//! state is a candidate if its interchangeable processes are sorted by signature. An orbit usually
+//! has just one candidate. Content hashes break ties, so the choice is deterministic.
 
 use std::cmp::Ordering;
 
@@ -162,8 +161,8 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Returns all permuted copies of a value, and caches them in `row`. The cached list has one
-    /// extra entry at the end: the copy with the smallest hash.
+    /// Returns the permuted copies (*forms*) of a value, and caches them in `row`. The cached list
+    /// repeats the copy with the smallest hash as its last entry.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

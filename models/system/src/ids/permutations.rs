@@ -19,9 +19,9 @@ pub struct Symmetry {
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
-    /// The number of permuted states on which the properties were re-evaluated. `differs` is set if
-    /// a permutation ever changed a result.
+    /// The number of permuted states on which the properties were re-evaluated to check symmetry.
     pub compared: AtomicUsize,
+    /// True if a property gave different results on a state and on a permutation of that state.
     pub differs: AtomicBool,
     /// The liveness properties, which are skipped under symmetry reduction.
     pub left_out: Vec<&'static str>,

@@ -1,8 +1,7 @@
 //! Computes canonical forms of states by renumbering their ballots or terms.
 //!
-//! Here a *number* is a ballot or a term. To canonicalise a state, collect the numbers in its
-//! processes and messages, choose a renaming for that set, and apply it to each process and outbox.
-//! Tables cache the results of all three steps.
+//! A `Number` is a ballot or a term. Canonicalisation collects all of a state's numbers, chooses a
+//! `Renaming` to new values, and applies it to each process and message. Each step is cached.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +23,8 @@ pub trait NumberCode {
     /// Applies `renaming` to a process or a message.
     fn renamed(&self, part: Part, renaming: &Renaming) -> Id;
 
-    /// Chooses the renaming that converts a state to `form`, given the state's ballots or terms
-    /// (`numbers`) and its `counters`.
+    /// Chooses the renaming that converts a state to `form`. `numbers` lists the state's ballots or
+    /// terms.
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
@@ -44,8 +43,8 @@ pub struct NumberCache {
     /// For each process state, the hash of its set of ballots or terms, or 0 if not yet computed.
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
-    /// Caches the renaming that makes a state canonical. The key is the sum of the state's hashes
-    /// from `in_processes` and `in_outboxes`, plus its crash count and `stable` flag.
+    /// Caches the renaming that makes a state canonical. The key is a hash of the state's ballots
+    /// or terms, its crash count and its `stable` flag.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }

@@ -13,8 +13,8 @@ const WINDOW: usize = 4;
 /// Each overflow table is this many times as large as the previous table.
 const GROWTH: usize = 4;
 
-/// An insert-only map from `u32` to `[u32; WORDS]`. A key must not be 0 or `u32::MAX`. The first
-/// table has `INLINE` slots, and `INLINE` must be a power of two.
+/// An insert-only map from `u32` to `[u32; WORDS]`. A key must not be 0 or `u32::MAX`. The map
+/// stores `INLINE` slots inline, and overflows to the heap. `INLINE` must be a power of two.
 ///
 /// If two threads insert the same key at once, it may be stored twice. This is harmless, because a
 /// key always maps to the same value.

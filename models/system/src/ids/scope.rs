@@ -20,8 +20,8 @@ pub enum Reads {
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// All running processes, and the progress of the `NewWork` client, which starts after
-    /// stabilisation. Only liveness goals have this scope.
+    /// All running processes, and the progress of the client that starts after stabilisation
+    /// (`NewWork`). Only the goals of liveness properties use this variant.
     Running,
     View,
     EachProcess,
@@ -35,9 +35,9 @@ pub enum Reads {
     ProcessStep,
     /// Only whether the step passed one of the per-step assertions in `crate::promises`.
     Promise,
-    /// The predicate is the built-in check that renumbering ballots or terms preserves transitions.
-    /// The field identifies the check's fairness assumptions by function address. A search with the
-    /// same assumptions runs the check directly on interned ids.
+    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The field
+    /// holds the address of each `Fairness::class` function that the check uses. If the search uses
+    /// the same functions, it runs the check directly on interned ids.
     SameSteps(Vec<usize>),
 }
 
@@ -98,8 +98,8 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// A scoped predicate calls this first, with its own address. If `ask` is querying that predicate,
-/// stores `reply()` and returns `true`, so the predicate can skip its evaluation.
+/// Stores `reply()` and returns `true` if `ask` is querying the predicate at this address. Every
+/// predicate with a scope calls this function first, and skips its evaluation on `true`.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;

@@ -1,14 +1,14 @@
-//! Steps a system that *settles*, which means that its unreliable network becomes synchronous.
+//! The transitions of a system that *settles*: its unreliable network becomes synchronous.
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
-//! 2. Processes that may stay down forever can then crash, even if the crash budget is used up.
+//! 2. A process that is allowed to stay down forever may then crash, even beyond the crash limits.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timeouts, retries
 //!    and [new requests](crate::NewWork) occur only while no message is in flight. The model's
 //!    bounds no longer disable timers. There are no other requests, and no faults.
 //!
-//! Step 3 omits no behaviour, because a message that would arrive between stabilisation and the
-//! next timeout could equally arrive just before stabilisation.
+//! Losing the messages in phase 3 omits no behaviour. A message that would arrive between
+//! stabilisation and the next timeout could equally arrive just before stabilisation.
 
 use std::sync::atomic::Ordering;
 
@@ -20,9 +20,8 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// True if the system has stabilised or exceeded its crash limits. From then on, only
-    /// [`Invariants`](super::invariants::Invariants) checks safety. Always false if `self.settles`
-    /// is `None`.
+    /// True if `self.settles` is set and the system has either stabilised or exceeded its crash
+    /// limits. In such states, the only safety check is `Invariants`, on the running processes.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -31,8 +30,8 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs `search` within the model's bounds: the system cannot stabilise or exceed its crash
-    /// limits. Use it for searches that cannot decide liveness.
+    /// Runs `search` with stabilisation disabled and the crash limits enforced. This is for
+    /// searches that cannot decide liveness.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -59,15 +58,14 @@ impl IdSystem<'_> {
             && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
     }
 
-    /// The progress of the `NewWork` client, which starts after stabilisation. It is 0 before the
-    /// client's first request.
+    /// The progress of the client that starts after stabilisation: 0 until its first request.
     #[inline]
     pub fn stage(&self, state: &[Id]) -> u8 {
         self.view(state[VIEW]).stage
     }
 
-    /// Whether `action` is a request of the `NewWork` client, rather than a retry by the
-    /// application. Applies only after stabilisation.
+    /// True if `action` submits a request of the `NewWork` client. False for the application's
+    /// retries and all other actions. `state` must have stabilised.
     #[inline]
     pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
         let Action::Submit(to, request) = action else {

@@ -22,9 +22,9 @@ pub fn are_shown_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // Caches the features and faults that each step exercises. The key includes the acting
-    // process's state even if it is unchanged, because the step's events still depend on it. For
-    // example, a Raft server grants or denies a pre-vote without changing state.
+    // Caches which `signs` (features and faults) each step exercises. The result depends on the
+    // acting process's state even if the step does not change it, so the key includes that state.
+    // For example, a Raft server grants or denies a pre-vote without changing state.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;

@@ -73,8 +73,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Tests only the receiver's part of `is_spent`: whether its state lets `message` be discarded
-    /// as obsolete. Always `false` if the model keeps obsolete messages.
+    /// Whether the receiver's state lets `message` be discarded as obsolete. Unlike `is_spent`,
+    /// ignores the sender and the application. Always `false` if the model keeps obsolete messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -111,8 +111,8 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Returns one bit per rule for discarding obsolete messages. A bit is set if `party`, in the
-    /// state `part`, meets that rule's condition for `message`.
+    /// Returns a mask of the obsolescence rules whose condition on `party` holds for `message`.
+    /// `party` is the sender, the receiver or the application, and `part` is the id of its state.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);

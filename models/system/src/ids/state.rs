@@ -1,5 +1,5 @@
-//! Lays out a state as a slice of `u32`s: the id of the *view* (the application's history of
-//! requests and outputs), two entries of [`Counters`], one id per process, and one id per outbox.
+//! Lays out a state as a slice of `u32`s. The id of the application's state (`VIEW`) comes first.
+//! Then come two `u32`s that encode [`Counters`], one id per process, and one id per outbox.
 
 use std::hash::{Hash, Hasher};
 

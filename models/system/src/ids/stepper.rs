@@ -17,8 +17,8 @@ use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// Visits every state of `model`. `properties` and `fairness` must be prefixes of the corresponding
-/// lists in the `Subject` that `model` wraps.
+/// Visits every state of `model`. `model` wraps a `Subject`, which has its own lists of properties
+/// and fairness assumptions. `properties` and `fairness` must be prefixes of those lists.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -51,8 +51,8 @@ pub fn search<'a>(
     explore_with(model, properties, fairness, settings, &stepper)
 }
 
-/// Generates and checks successor states on one thread. It stores a state as a slice of ids. With a
-/// reduction, the ids of the canonical form follow in the same slice.
+/// Generates and checks successor states on one thread. A state is stored as a slice of ids. If
+/// `is_reduced`, the slice holds the state and then its canonical form.
 struct IdStepper<'a> {
     judge: Judge<'a>,
     /// Replaces `judge` for the states in which the network has stabilised.
@@ -221,8 +221,8 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// Quickly checks that states equivalent to `class.canonical` have the same transitions.
-    /// `false` is inconclusive, so the caller must then evaluate `Quotient::same_steps`.
+    /// A fast path for `Quotient::same_steps`, which checks on a sample that equivalent states have
+    /// the same transitions. `false` is inconclusive, so the caller must then run that check.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;

@@ -142,8 +142,7 @@ impl IdSystem<'_> {
         self.apply(state, action, next, scratch) && !self.overflows(next)
     }
 
-    /// Like [`step`](Self::step), but returns the next state. Returns `None` if the action changes
-    /// nothing or is blocked.
+    /// Like [`step`](Self::step), but returns the next state, or `None` in place of `false`.
     pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
         let mut next = State::from_slice(state);
         self.step(state, action, &mut next, scratch).then_some(next)
@@ -346,9 +345,9 @@ impl IdSystem<'_> {
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Normally only the links from `actor` can overflow. With `keeps_spent`, obsolete messages
-        // stay in flight and have a separate capacity. A step can make messages obsolete on any
-        // link, so every link must then be checked.
+        // Without `keeps_spent`, only the links from `actor` can overflow. With it, obsolete
+        // messages stay in flight, and count towards a separate limit on each link. A step can make
+        // messages obsolete on other links too, so all links must be checked.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

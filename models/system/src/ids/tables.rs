@@ -1,5 +1,5 @@
-//! Stores each interned process state, message, outbox and *view* (the application's history of
-//! requests and outputs), with its cached transitions.
+//! Interns process states, messages, outboxes and *views*, and caches their transitions. A view is
+//! the application's history of requests and outputs.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;

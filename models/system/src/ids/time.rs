@@ -7,9 +7,9 @@
 //!
 //! # Accurate timers
 //!
-//! An *accurate* timer fires only when the system is *quiescent*: no flush is pending, and no
-//! delivery would change the state. This models bounded delays, with timeouts long enough for every
-//! exchange of messages to finish. Timers do not wait for messages that a partition blocks, because
+//! An *accurate* timer fires only when the system is *quiescent*: no disk flush is pending, and no
+//! delivery would change the state. This models bounded delays, with timeouts that outlast every
+//! chain of messages and replies. Timers do not wait for messages that a partition blocks, because
 //! a partition can outlast any timeout.
 //!
 //! Three more rules restrict accurate timers:
@@ -121,8 +121,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits the running timers of the processes that can accept input. `Application::permits`
-    /// filters the timers, except in the stabilised states of a system that uses `settle`.
+    /// Visits the running timers of each process that can accept input. Skips the timers that
+    /// `Application::permits` rejects, unless `has_settled` is true.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -213,9 +213,9 @@ impl IdSystem<'_> {
         timers.any(|set| set.timer.id == timer && !self.is_justified(state, set))
     }
 
-    /// Whether this timer may fire when timeouts are accurate. A timer that suspects a peer may
-    /// fire only if that peer is down or unreachable. Any other timer may fire unless a reachable
-    /// peer's heartbeats restart it.
+    /// Whether the timer may fire when timeouts are accurate. A `Suspects` timer requires that the
+    /// suspected peer is down or unreachable. Other timers require that no reachable peer sends
+    /// heartbeats that restart them.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);
         let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);

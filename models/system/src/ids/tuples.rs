@@ -1,5 +1,5 @@
-//! Applies actions to *tuples*, the partial states of the subsumption search. A tuple omits all
-//! messages except those that `Application::is_recorded` selects. The network must be a set.
+//! Applies actions to *tuples*. A tuple is a state whose network keeps only the messages for which
+//! `Application::is_recorded` is true. Requires `NetworkKind::Set`.
 
 use super::derived::Derived;
 use super::spent::Touched;
@@ -15,8 +15,8 @@ impl<'a> IdSystem<'a> {
             && !Counters::read(state).is_cut(one_way, message.from, message.to)
     }
 
-    /// Applies an enabled action to `tuple`, a state that omits most messages. Returns all sent
-    /// messages. Writes the successor to `next`, adding only messages that satisfy `is_recorded`.
+    /// Applies an enabled action to the state `tuple`, and writes the successor to `next`. Returns
+    /// every message sent. Only those that satisfy `is_recorded` are added to `next`.
     #[inline]
     pub(super) fn step_recording(
         &self,

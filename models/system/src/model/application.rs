@@ -12,9 +12,9 @@ use crate::environment::Environment;
 use crate::ids::interned::{Interned, size};
 use crate::processes::{Action, Envelope, Event, Knowledge, Process};
 
-/// The client of a protocol, which submits requests and records outputs.
+/// A protocol's client. It submits requests and records outputs.
 ///
-/// Properties are stated over the application's view, a history that survives process crashes.
+/// Properties read the client's history of requests and outputs (`View`), which survives crashes.
 pub trait Application<P: Protocol> {
     /// The history of requests and outputs. To keep the state space small, make equivalent
     /// histories compare equal, for example by ignoring repeated outputs.
@@ -76,16 +76,16 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether a process's step from `before` to `after` exercises `feature`. If the feature's
-    /// [declaration](quorate_checker::entry::Family::FEATURES) names a predicate, the checker calls
-    /// `recognises` instead.
+    /// Whether a process uses the protocol feature named `feature` in this step. The checker calls
+    /// this for features whose [declaration](quorate_checker::entry::Family::FEATURES) does not say
+    /// how to detect them.
     fn exercises(&self, _feature: &str, _before: &P::State, _after: &P::State) -> bool {
         false
     }
 
-    /// Whether a step satisfies `predicate`, a name that follows `=>` in a [feature
-    /// declaration](quorate_checker::entry::Family::FEATURES). The built-in predicates are `crash`,
-    /// `recovery`, `lost-write`, `loss`, `partition` and `healing`.
+    /// Whether a step satisfies the named predicate. Predicate names follow `=>` in [feature
+    /// declarations](quorate_checker::entry::Family::FEATURES). The checker itself recognises
+    /// `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
     fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
     where
         P: 'static,
@@ -107,14 +107,14 @@ pub trait Application<P: Protocol> {
     /// numbered from 0. A message is spent if `is_past_for_sender`, `is_past_for_receiver` and
     /// `is_past_for_view` are all true for the same rule.
     ///
-    /// Neither a spent message nor the replies to it may ever change a process, even after a crash.
-    /// This is [checked](crate::System::check_forgetting) at the end of a search.
+    /// Delivering a spent message, or a reply to one, must never change a process's state, even
+    /// after a crash. This is [checked](crate::System::check_forgetting) at the end of a search.
     fn spent_rules(&self) -> usize {
         0
     }
 
-    /// True if the sender's state meets its part of rule number `rule` for obsolete messages (see
-    /// `spent_rules`). Once true for a sent message, the result must stay true.
+    /// Tests the sender's state. This is one of three tests that together make a message obsolete
+    /// under `rule` (see `spent_rules`). Once true for a sent message, it must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -137,7 +137,7 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Like `is_past_for_sender`, but tests the history `view`. Once true, it must stay true.
+    /// Like `is_past_for_sender`, but tests the client's history. Once true, it must stay true.
     ///
     /// This is useful if processes forget old requests. In that case, only the history shows
     /// whether a request can be submitted again.
@@ -150,9 +150,9 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Returns extra messages to include in the soundness check for obsolete messages
-    /// (`System::check_forgetting`). If the model renumbers ballots or terms, return a copy of each
-    /// `sent` message for all of the other possible ballots or terms.
+    /// Returns extra messages on which `System::check_forgetting` tests the rules for obsolete
+    /// messages. If the model renumbers ballots or terms, return every renumbered form that a
+    /// message in `sent` can take.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -160,16 +160,16 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
-    /// Selects the messages that [`scoped::recorded`](crate::scoped::recorded) properties read.
+    /// Whether this message is visible to [`scoped::recorded`](crate::scoped::recorded) properties.
     /// Those properties may test for a message's absence, so one state subsumes another only if
-    /// both have the same selected messages.
+    /// both contain the same visible messages.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }
 
-    /// Controls which states are merged when the search over-approximates the state space. Two
-    /// states are merged only if their messages have the same set of keys. A good key hashes
-    /// whatever the message reveals about the run so far.
+    /// Gives a message an optional key. A search that over-approximates by merging states merges
+    /// two states only if their messages yield the same set of keys. A good key is a hash of what
+    /// the message reveals about the run so far.
     ///
     /// Any choice is sound. Too few distinct keys cause spurious violations, and too many leave
     /// more states to search.

@@ -59,9 +59,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // The view (the application's history) stops recording outputs once the
-                // post-stabilisation client `new_work` has begun. If the application retries
-                // requests, recording continues, because the retries depend on the view.
+                // `new_work` is a client that starts after stabilisation. Once it has begun,
+                // outputs are recorded only if the application retries requests, because retries
+                // depend on the recorded history (`view`).
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {

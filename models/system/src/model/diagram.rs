@@ -1,9 +1,9 @@
 //! Arranges the events of a run for a [sequence diagram](quorate_checker::sequence).
 //!
-//! Time runs downwards in rows, called *beats*. A beat holds what one process does at one moment. A
-//! step may have several beats, and a message never arrives in the beat in which it was sent. An
-//! arrow starts where the message entered the network, which may be at a later disk flush. The
-//! arrow ends where the message arrived or was lost.
+//! Time runs downwards in rows, called *beats*. A beat shows one process at one moment, and a step
+//! may take several beats. An arrow starts where its message enters the network. If the message
+//! waits for a disk flush, that is the beat of the flush. The arrow ends where the message arrives
+//! or is lost. A message never arrives in the beat in which it was sent.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -115,8 +115,8 @@ trait Wording {
 }
 
 impl Script {
-    /// Formats `run` as text. Set `begins_late` if the run begins after start-up. The messages
-    /// already in flight are then drawn as if they were sent at the top of the diagram.
+    /// Formats `run` as text. `begins_late` means that the run omits the start-up of the processes.
+    /// Messages in flight in its first state are then drawn as sent at the top of the diagram.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -296,7 +296,7 @@ impl<'a> Story<'a> {
     }
 
     /// Returns the index of the beat (diagram row) in which process `id` acts. Starts a new beat if
-    /// another process or a global event occupies the current one.
+    /// the current one shows another process or a `turning_point`, such as a partition.
     fn beat_of(&mut self, id: ProcessId) -> usize {
         let beat = self.beats.last_mut().expect("a step has begun");
         if beat.turning_point.is_some() || beat.lane.is_some_and(|lane| lane != id.index()) {
@@ -453,8 +453,8 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Ends a message's arrow with a delivery or a loss. If the message was sent several times, the
-    /// oldest copy in flight ends. A crash or a `Set` network ends the newest copy instead.
+    /// Ends a message's arrow with a delivery or a loss. Among identical messages, picks the newest
+    /// on a `Set` network or for a loss in a crash. Otherwise picks the oldest in flight.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;

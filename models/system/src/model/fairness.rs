@@ -1,8 +1,8 @@
 //! The fairness assumptions that liveness properties can use.
 //!
-//! Fairness applies to each *class* of actions separately. Classes are small, such as one per
-//! timer, because in a larger class one action could starve while others are taken. Crashes, drops,
-//! partitions and stabilisation have no class, because they need not happen.
+//! An assumption groups actions into *classes*, and applies to each class separately. Classes are
+//! small (for example, one per timer), because an action can starve while others of its class are
+//! taken. Crashes, drops, partitions and stabilisation have no class, because they need not happen.
 //!
 //! The assumptions use weak fairness. For strong fairness, write
 //! `Fairness { strength: Strength::Strong, ..System::deliveries() }`.
@@ -78,11 +78,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The fairness assumptions for a `Quotient` model: messages arrive, timers fire and writes
-    /// become durable. If `recoveries` is set, processes also recover.
+    /// The fairness assumptions for a `Quotient`, whose states are equivalence classes: messages
+    /// arrive, timers fire and writes become durable. If `recoveries` is set, processes recover.
     ///
-    /// Timers need strong fairness. Accurate timers fire only in quiescent states, so a process
-    /// that keeps sending disables the timers of other processes again and again.
+    /// Timers need strong fairness. If timeouts are accurate, timers fire only in quiescent states.
+    /// A process that keeps sending then disables the other processes' timers again and again.
     pub fn fairness_of_classes(
         environment: &Environment,
         recoveries: bool,

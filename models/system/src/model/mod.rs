@@ -188,15 +188,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that, in every property "P leads to Q", P is false until the system stabilises. The
-    /// search reports a panic if P is true earlier. If all liveness properties have this form, the
-    /// search stores only post-stabilisation transitions.
+    /// Declares that the trigger of every leads-to property is false until the system stabilises.
+    /// The search reports a panic if a trigger holds earlier. If every liveness property is a
+    /// leads-to property, the search stores only post-stabilisation transitions.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Until the system stabilises, lets a process's election timer fire only if `allows` returns
-    /// `true` for that process. This reserves ballots or terms for post-stabilisation elections.
+    /// Bounds the elections before stabilisation: a process's election timer fires only if `allows`
+    /// returns `true`. In a model with few ballots or terms, this saves some for later elections.
     pub fn bound_unstable_campaigns(
         &mut self,
         allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,

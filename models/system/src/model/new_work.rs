@@ -12,9 +12,9 @@ const REQUESTS_MAX: usize = 100;
 
 /// A client that makes one request after another once the network has [stabilised](super::settle).
 ///
-/// Without a new request, a system that can no longer serve requests would look healthy. The
-/// client acts only while no message is in flight. It may put off its first request for any finite
-/// time, and makes each later request before the next timer fires.
+/// This client exposes a system that looks healthy but can no longer serve requests. It acts only
+/// while no message is in flight. Its first request may come after an arbitrary finite delay. After
+/// a response, it sends its next request before any timer fires.
 #[derive_where(Clone, Debug)]
 #[must_use]
 pub struct NewWork<P: Protocol> {
@@ -84,10 +84,9 @@ impl<P: Protocol> NewWork<P> {
     }
 }
 
-/// The client's progress: the number of requests submitted plus the number of responses received.
+/// The client's progress: twice the number of responses, plus one if a request is outstanding.
 ///
-/// It is stored as metadata of the application's history (`SystemState::view`), because a new field
-/// in `SystemState` would break the public API.
+/// The value is stored inside `SystemState::view`, because a new field would break the public API.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

@@ -11,11 +11,11 @@ use crate::ids::renumbering::{Number, Renaming};
 use crate::processes::Process;
 
 /// Finds the ballots or terms (*numbers*) in a protocol's data, and renames them to canonical
-/// values. A system has one numbering.
+/// values. Use only one `Numbering` with each system.
 ///
-/// The renaming of a state depends only on the set of its numbers and on [`Faults`], so the search
-/// computes it once for each set. If the renaming needs another fact about a process, encode that
-/// fact as an extra `Number` with its own tag.
+/// The search caches renamings, so a renaming may depend only on the set of numbers in the state
+/// and on [`Faults`]. To use another fact about a process, return it from `in_process` as an extra
+/// `Number`. A `Number` is `(value, tag)`, so give the fact a tag of its own.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;
@@ -32,9 +32,8 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The renaming that makes a state canonical, given the state's sorted ballots or terms.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
-    /// A renaming that yields an equivalent, non-canonical state.
-    /// [`same_steps`](crate::renumbering::same_steps) checks that both states have the same
-    /// transitions.
+    /// A renaming that turns a canonical state into a different but equivalent one.
+    /// [`same_steps`](crate::renumbering::same_steps) checks that their transitions match.
     fn raised(&self, numbers: &[Number]) -> Renaming;
 }
 

@@ -1,5 +1,5 @@
-//! A *promise* is an assertion about a single call of `Protocol::step`. It typically states what
-//! must be true when a process sends a certain message or emits a certain output.
+//! Checks assertions about single calls of `Protocol::step`, such as the precondition for sending a
+//! message or emitting an output. They are called *promises*, but are unrelated to those of Paxos.
 //!
 //! A promise is evaluated once for each distinct step of a process, when that step is first cached.
 //! It therefore adds almost no cost to a search.
@@ -54,8 +54,8 @@ pub(crate) struct Promises<P: Protocol + 'static> {
     audit: Option<(usize, Audit<P>)>,
     /// Maps `(process state, input)` to a bit mask. Bit `i` is set if that step violates `all[i]`.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as in an `ActorSystem`. The assertions run
-    /// only when that cache is filled, so `keeps_promise` must then fill it.
+    /// True if the search bypasses the transition cache, as in an `ActorSystem`. Assertions run
+    /// only when a step is added to that cache, so `keeps_promise` must then add each step itself.
     pub misses_steps: bool,
 }
 

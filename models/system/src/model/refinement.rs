@@ -1,8 +1,8 @@
 //! Checks that each step of a [`System`] is a sequence of actions of an abstract protocol.
 //!
 //! An [`Abstraction`] maps the events of a step to abstract actions, and the evaluator performs
-//! them. The abstract state is a part of the system's state, so every path to a state is checked.
-//! It is stored beside the application's observer state, so the system's type is unchanged.
+//! them. The abstract state is part of the system's state, so the search never merges paths whose
+//! abstract states differ. It is stored inside `SystemState::view`, so `System` keeps its type.
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Property};
@@ -99,14 +99,14 @@ impl AbstractState<'_> {
     }
 }
 
-/// Adds the property [`REFINES`] to a system that has not been searched yet.
+/// Adds the property [`REFINES`] to a system. Call this before the system's first search.
 ///
 /// Do not combine the result with symmetry reduction, a `Quotient` or an
 /// [`ActorSystem`](crate::ActorSystem), because they would lose the abstract state.
 ///
 /// # Panics
 ///
-/// If the abstraction's quorums violate an axiom.
+/// If the abstraction's quorums violate an axiom of the abstract protocol.
 pub fn refine<P: Protocol + 'static, A: Application<P> + 'static>(
     checked: &mut Claimed<System<P, A>>,
     abstraction: Box<dyn Abstraction<P>>,

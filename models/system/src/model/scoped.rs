@@ -1,14 +1,14 @@
 //! *Scoped* properties, which declare the parts of a state that they read (their *scope*).
 //!
-//! A search evaluates an ordinary property on every state, but a scoped property only once for each
-//! distinct argument. Millions of states share a few thousand process and application states. The
-//! predicate must depend on its arguments alone.
+//! A search evaluates an ordinary property on every state, but a scoped predicate only once per
+//! distinct argument. The predicate must therefore depend on its arguments alone. This saves time,
+//! because millions of states share a few thousand process and application states.
 //!
-//! Scoped properties are compatible with subsumption, which skips states that have fewer messages.
-//! They can detect that a message is absent only if `Application::is_recorded` selects it.
+//! Subsumption skips a state if another state differs only by having more messages. This is sound
+//! for scoped properties, because they can test for a message's absence only through `recorded`.
 //!
-//! The conditions are ordinary [`Condition`]s, so every other checker accepts them too. A function
-//! that wraps a scoped predicate has no scope. It runs on every state, and the check prints a note.
+//! This module builds ordinary [`Condition`]s, which every other checker accepts too. A closure
+//! that wraps a scoped predicate loses the scope: it runs on every state, and a note is printed.
 
 use std::sync::OnceLock;
 
@@ -39,9 +39,9 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a condition on the parts of a state that `reads` names. `has_witness(_, state, wanted)`
-/// must say whether the user's predicate returns `wanted` for any such part. `wanted` is `false`
-/// for `All` (a counterexample), and `true` for `Any` (an example).
+/// Builds a state condition with the scope `reads`. `has_witness(_, state, wanted)` must be true
+/// exactly if the user's predicate returns `wanted` for at least one argument in `state`. `wanted`
+/// is `false` for `All` (a counterexample), and `true` for `Any` (an example).
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -151,8 +151,8 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on the application's state and the [recorded](Application::is_recorded) messages in
-/// flight. Subsumption stays sound even if `holds` tests for the absence of such a message.
+/// A condition on the application's state and the in-flight messages that satisfy
+/// [`Application::is_recorded`]. `holds` may test that one is absent, even under subsumption.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
@@ -191,9 +191,9 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// Requires that the running processes eventually always satisfy `holds`. If the system
-/// [stabilises](crate::settle) and all its liveness goals have this form, the search omits the
-/// states of the application and of crashed processes.
+/// Requires that the running processes eventually always satisfy `holds`. If all liveness
+/// properties use this function, the search can ignore the application's state and crashed
+/// processes after [stabilisation](crate::settle), unless requests are retried.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -216,8 +216,8 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 
 /// Declares that a property's state predicates do not read the network. Reading it then panics.
 ///
-/// The declaration also covers liveness predicates and `Property::bound`. It does not affect step
-/// properties or the conditions that this module builds.
+/// Liveness goals, triggers and `Property::bound` count as state predicates. Step predicates are
+/// unaffected, and so are conditions that already have a scope.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -284,8 +284,8 @@ pub(crate) fn map_functions<M: Model, N: Model>(
     }
 }
 
-/// Lifts a property to the quotient model, like [`Quotient::claim`]. The predicates keep their
-/// scopes, so the search can still cache their results.
+/// Lifts a property from states to their equivalence classes, like [`Quotient::claim`]. Each
+/// predicate still declares what it reads, so the search can still cache its results.
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {

@@ -53,22 +53,22 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Lets the application keep submitting the requests that `is_retried` accepts. Each is
-    /// submitted only when no message is in flight, and none is postponed forever.
+    /// Lets the application retry a request after stabilisation if `is_retried` returns true for
+    /// it. Retries occur only while no message is in flight, and no retry is postponed forever.
     pub fn retrying(mut self, is_retried: fn(&P::Request) -> bool) -> Self {
         self.is_retried = Some(is_retried);
         self
     }
 
-    /// Adds a client that appears after stabilisation, and the liveness property that it gets all
-    /// its responses. Its requests must differ from the application's.
+    /// Adds a client that starts after stabilisation. Also adds a liveness property: every request
+    /// of this client gets a response. The client's requests must differ from the application's.
     pub fn serving(mut self, work: NewWork<P>) -> Self {
         self.new_work = Some(work);
         self
     }
 
-    /// Makes the default search merge states that differ only in their messages. This helps if the
-    /// application defines [merge keys](Application::merge_key).
+    /// Makes the safety search over-approximate by default, by merging states that differ only in
+    /// their messages. This is useful if the application defines [`Application::merge_key`].
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -76,7 +76,7 @@ impl<P: Protocol> Settling<P> {
 }
 
 impl Environment {
-    /// Checks that a system can [`settle`] in this environment.
+    /// Checks that this environment supports the partial synchrony that [`settle`] adds.
     ///
     /// # Errors
     ///
@@ -103,17 +103,17 @@ impl Environment {
 
 /// Lets a system stabilise at any moment, and checks liveness only on the runs that stabilise.
 ///
-/// After stabilisation, no faults or duplicate messages occur, and [`Settling`] determines the
-/// requests. Timers fire only while no message is in flight, and ignore [`Application::permits`]
-/// and [`Application::withholds`]. This call replaces the fairness assumptions.
+/// After stabilisation, no faults occur, no message is duplicated, and `settling` determines which
+/// requests are made. Timers then fire only while no message is in flight, and ignore
+/// [`Application::permits`] and [`Application::withholds`]. `checked.fairness` is overwritten.
 ///
-/// Safety is checked as usual before stabilisation. After it, the liveness search checks the
-/// running processes against the invariants built with [`processes`](crate::scoped::processes) or
-/// [`pairs`](crate::scoped::pairs).
+/// Before stabilisation, safety is checked as usual. Afterwards, only invariants built with
+/// [`processes`](crate::scoped::processes) or [`pairs`](crate::scoped::pairs) are checked. The
+/// liveness search evaluates them on the running processes.
 ///
-/// A subsumption search finds every reachable combination of process states. The liveness search
-/// then explores the synchronous runs from each combination. [Symmetry reduction](crate::orbits)
-/// remains sound: see `docs/evidence/reductions.md`.
+/// A first search finds every reachable combination of process states. The liveness search then
+/// stabilises the system in each combination, and explores the runs from there.
+/// [Symmetry reduction](crate::orbits) remains sound: see `docs/evidence/reductions.md`.
 ///
 /// # Panics
 ///
@@ -193,9 +193,9 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Makes a safety property ignore states that have stabilised or that exceed the crash limits. As
-/// an exception, invariants on one or two processes still apply to the running processes after
-/// stabilisation. A liveness property is unchanged, except that its `bound` is cleared.
+/// Restricts where a safety property is checked. Before stabilisation, it is checked only within
+/// the crash limits. Afterwards, only per-process and per-pair invariants are checked, and only on
+/// running processes. For a liveness property, this function just clears `bound`.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -212,8 +212,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Call the predicate to learn its scope (the parts of a state that it reads). The argument
-        // must be a real state, because a predicate without a declared scope evaluates it.
+        // `ask` calls the predicate to learn which parts of a state it reads. Pass a real state,
+        // because a predicate that does not declare those parts is evaluated as usual.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

@@ -18,8 +18,8 @@ use crate::processes::{Network, Process, text};
 /// A handle to an interned `Application::View`, the history of requests and outputs.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The metadata of an `InternedView`: its id, the abstract state (if refinement is checked), and
-/// the progress of [`NewWork`](super::NewWork), the client that runs after stabilisation.
+/// The metadata of an `InternedView`. It holds the value's id, the refinement check's abstract
+/// state (if any), and the progress of the [`NewWork`](super::NewWork) client.
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
@@ -43,8 +43,9 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub drops: u8,
     /// Partitions so far.
     pub partitions: u8,
-    /// The processes that a partition separates from process 0 (empty if there is no partition).
-    /// For a [one-way](super::Environment::one_way) partition, the side that cannot receive.
+    /// One side of the current partition, or empty if there is none. A two-way partition stores the
+    /// side without process 0. A [one-way](super::Environment::one_way) partition stores the side
+    /// that cannot receive.
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
@@ -52,8 +53,7 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub campaigned: Option<ProcessId>,
 }
 
-/// Implemented manually for speed, because every step clones a state. `from_slice` copies the
-/// handles at once, whereas `SmallVec::clone` pushes them one by one.
+/// Faster than a derived `Clone`, because `SmallVec::clone` copies its elements one by one.
 impl<P: Protocol + 'static, A: Application<P> + 'static> Clone for SystemState<P, A> {
     fn clone(&self) -> Self {
         let outboxes = SmallVec::from_slice(&self.network.outboxes);

@@ -1,7 +1,7 @@
 //! Stores the typed value behind each id, and converts states between typed values and ids.
 //!
-//! The values are [`Interned`], so they are never freed. An id is valid in only one system, so a
-//! value from another system is interned again.
+//! The values are [`Interned`], so they are never freed. Each `System` has its own ids, and assigns
+//! its own id to a value that comes from another `System`.
 
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -314,8 +314,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns three values under one id. `view` is what the application has observed. `history` is
-    /// the refinement check's abstract state. `stage` is the progress of the `NewWork` client.
+    /// Interns three values under one id: the application's observations (`view`), the refinement
+    /// check's abstract state (`history`), and the `NewWork` client's progress (`stage`).
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),

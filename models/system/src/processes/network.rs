@@ -47,8 +47,7 @@ pub struct Network<M: 'static> {
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
 }
 
-// These impls are not derived, because they must go through `outboxes()`. That method detects any
-// read of the `Network::hidden` placeholder.
+// Derived impls would bypass `outboxes()`, which detects reads of the dummy `Network::hidden()`.
 impl<M: PartialEq> PartialEq for Network<M> {
     fn eq(&self, other: &Self) -> bool {
         self.outboxes() == other.outboxes()
@@ -172,8 +171,8 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// Lists every combination of messages that a crash of the sender may lose. A bag network loses
-    /// any subset, a FIFO link loses a suffix, and a set network loses nothing.
+    /// Lists every combination of messages that may be lost when the sender crashes.
+    /// `NetworkKind::Bag` loses any subset, `Fifo` a suffix of each link, and `Set` nothing.
     pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
         link::crash_losses(&self.in_flight, kind)
     }

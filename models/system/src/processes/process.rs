@@ -21,8 +21,8 @@ use crate::ids::interned::{Identity, Interned};
 pub struct Process<P: Protocol> {
     /// The id of the process.
     pub id: ProcessId,
-    /// The volatile state, the records that are not durable yet, and the effects that wait for
-    /// them. `None` while the process is down.
+    /// The volatile state, including unflushed disk records and the effects that wait for their
+    /// flush. `None` while the process is down.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
@@ -290,11 +290,11 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Keeps duplicates out of `queue`, which holds the effects that wait for a flush.
+    /// Returns `false` if `effect` is a redundant copy of an effect that awaits a flush in `queue`.
     ///
-    /// An output is rejected if an equal one is queued. `NetworkKind::Set` treats messages the same
-    /// way. Other networks reject a message only if `copies_max` copies wait for the same flush.
-    /// Copies from an earlier flush do not count, because they may be delivered in between.
+    /// An output is redundant if an equal one is queued. So is a message on a `Set` network. On
+    /// other networks, a message is redundant only if `copies_max` copies await the same flush.
+    /// Copies that await an earlier flush do not count: they may be delivered between the flushes.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
         match effect {
@@ -330,8 +330,8 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The volatile state and the disk of a process, which determine whether a message is obsolete.
-/// That decision must not depend on unflushed records or their deferred effects.
+/// The parts of a process that determine whether a message is obsolete. Unflushed disk records and
+/// the effects that wait for them are left out, because they must not affect that decision.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.

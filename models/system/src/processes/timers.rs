@@ -11,11 +11,11 @@ impl<P: Protocol> TimersRunning<P> {
         Self(state.map_or_else(Vec::new, |state| protocol.timers(state)))
     }
 
-    /// Applies the timer changes of a step.
+    /// Updates the running timers for a step that ends in `state`.
     ///
     /// # Panics
     ///
-    /// If the running timers then differ from `Protocol::timers`.
+    /// If the updated timers differ from `protocol.timers(state)`.
     pub(crate) fn assert_after(
         &mut self,
         protocol: &P,

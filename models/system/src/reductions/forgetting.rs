@@ -1,60 +1,62 @@
 //! Removes *spent* messages from states: obsolete messages that can no longer have an effect.
 //!
-//! An [`Application`] rule has three conditions: on the sender, the receiver and the *view* (the
-//! history of requests and outputs). A message is spent if all three hold ([`System::is_spent`]).
-//! The *reduced model* removes spent messages at once. The *whole model* keeps them in flight,
-//! where they displace no live message (`link_max`).
+//! The [`Application`] supplies rules. A rule tests a message against its sender, its receiver and
+//! the *view* (the history of requests and outputs). The message is spent if it passes all three
+//! tests of some rule ([`System::is_spent`]). The *reduced model* removes spent messages at once.
+//! The *unreduced model* keeps them in flight, with a separate `link_max` capacity.
 //!
 //! * **Claim:** both models have the same states and steps, apart from spent messages (in flight or
-//!   held back) and their deliveries and drops. They also become quiescent in the same states, as
-//!   accurate timers require. So they agree on properties of processes, views and live messages.
-//! * **Condition:** each spent message, with each rule that makes it spent, satisfies 1 to 4 below.
+//!   awaiting a disk flush) and their deliveries and drops. They also become quiescent in the same
+//!   states, which matters because accurate timers wait for quiescence. So they agree on properties
+//!   of processes, views and unspent messages.
+//! * **Condition:** 1 to 4 below hold for each message and each rule that makes it spent.
 //! * **Checked:** by [`System::check_forgetting`], which runs the protocol's code after the search.
 //!
 //! # Conditions
 //!
-//! A *part* is a process's volatile state and disk ([`Knowledge`]). The check covers every part,
-//! view, step and message that the search stored ([`Interned`]), and all replies to spent messages.
-//! A part or a view *matches* if it meets the rule's condition on it.
+//! A *local state* is a process's volatile state and disk ([`Knowledge`]). The check covers every
+//! local state, view, step and message that the search stored ([`Interned`]), and all replies to
+//! spent messages. A local state or a view *matches* if the rule's test on it passes.
 //!
-//! 1. *Stability.* A matching sender, receiver or view still matches after any step, including a
-//!    crash or a recovery. A request counts as a step only if a matching view allows it.
+//! 1. *Stability.* A matching sender, receiver or view still matches after every step, including a
+//!    crash or a recovery. A request counts as a step only if some matching view allows it.
 //! 2. *No effect.* When a matching receiver handles the message, its state does not change. It
 //!    writes nothing, emits nothing and requests no durability report.
-//! 3. *Spent replies.* Each reply is lost, or is spent given the replying part, any matching view
-//!    and any part of its destination. For a reply to the sender, only matching parts count.
+//! 3. *Spent replies.* Each reply is lost or spent, given the local state that replies. This must
+//!    hold for every matching view and every local state of the destination. If the destination is
+//!    the original sender, only its matching local states count.
 //! 4. *Termination.* No chain of replies leads from a message back to the same message.
 //!
 //! # Proof sketch
 //!
-//! By induction on a run of the whole model: the search found each state (minus its spent
+//! By induction on a run of the unreduced model: the search found each state (minus its spent
 //! messages), the check covered those messages, and spent messages stay spent.
 //!
 //! * *A step that neither delivers nor drops a spent message.* The reduced state has the same
-//!   process, timers, view and fault budgets, so the search took the same step. The process may
-//!   also hold back spent messages, but a crash drops them, and neither the protocol nor a rule
-//!   sees them (rules get [`Knowledge`], not [`Process`]). By 1, spent messages stay spent.
-//! * *A delivery of a spent message.* By 2 and 3, the delivery only adds spent messages to the
-//!   network or holds them back. By 1, they are still spent when they are released. If the receiver
-//!   must first recover or flush, then by 1 the message is still spent afterwards.
-//! * *The converse.* The whole model can take each step of the reduced model. On a FIFO link, it
-//!   first delivers the spent messages that are ahead in the queue, which is always possible.
+//!   process, timers, view and fault budgets, so the search took the same step. Spent messages that
+//!   await a flush do not matter: a crash drops them, and neither the protocol nor a rule sees them
+//!   (rules get [`Knowledge`], not [`Process`]). By 1, spent messages stay spent.
+//! * *A delivery of a spent message.* By 2 and 3, the delivery only produces spent replies. By 1, a
+//!   reply that awaits a flush is still spent when it is sent. Likewise, the message itself stays
+//!   spent if its receiver must first recover or flush.
+//! * *The converse.* The unreduced model can take each step of the reduced model. On a FIFO link,
+//!   it first delivers the spent messages that are ahead in the queue, which is always possible.
 //! * *Quiescence.* By 4, every sequence of deliveries of spent messages is finite. Such deliveries
 //!   therefore cannot prevent quiescence or form a fair infinite run.
 //!
 //! # Limits
 //!
 //! * [`Application::is_lost`] is an assumption of the model, and is not checked.
-//! * [`Application::withholds`] must not read the network. Nor may a property whose verdict should
-//!   cover spent messages. Neither restriction is checked.
-//! * The whole model may waste a drop on a spent message. That can only disable later steps.
-//! * Senders and receivers are checked separately, so the cost is parts × messages. A violation may
-//!   thus involve parts that never occur together. To confirm a violation, the checker searches for
-//!   a [run of the whole model](System::whole).
-//! * In a [quotient](quorate_checker::quotient), only the order of ballots or terms matters, and a
-//!   removed message is not renumbered with its state. Each message is therefore checked with every
-//!   number from one below the lowest to the highest seen ([`Application::with_other_numbers`]).
-//!   This omits a number that falls between two consecutive numbers of a part.
+//! * [`Application::withholds`] must not read the network. If a property reads the network, its
+//!   verdict does not cover spent messages. The check detects neither kind of read.
+//! * Dropping a spent message may use up the unreduced model's budget, which only disables steps.
+//! * Senders and receivers are checked separately, so the cost is local states × messages. A
+//!   violation may thus involve local states that never occur together. To confirm a violation, the
+//!   checker searches for a run of the [unreduced model](System::whole).
+//! * A [quotient](quorate_checker::quotient) model renumbers ballots (or terms), keeping only their
+//!   order. Removed messages are not renumbered, so each message is checked with every ballot in
+//!   `lowest_seen - 1..=highest_seen` ([`Application::with_other_numbers`]). The check misses a
+//!   ballot that, after renumbering, would lie between two consecutive ballots of a local state.
 
 use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol, Release};
@@ -184,8 +186,8 @@ impl<P: Protocol + 'static> Violation<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Whether one of the application's rules says that the message can no longer have an effect.
-    /// States that differ only in such messages are equivalent.
+    /// True if the message is obsolete: by some rule of the application, it can no longer have an
+    /// effect. States that differ only in obsolete messages are equivalent.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -200,8 +202,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self
     }
 
-    /// Checks a step of the unreduced model, which keeps spent (obsolete) messages in flight. A
-    /// spent message must stay spent, and delivering it must have no effect.
+    /// True if this step keeps every spent (obsolete) message spent. If the step delivers one, its
+    /// only effect must be spent or lost replies. Use this on the unreduced model (`whole`).
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,

@@ -1,7 +1,7 @@
-//! Reports the soundness of each reduction as a property.
+//! Checks that each state-space reduction was sound, and reports the result like a property.
 //!
-//! One reduction removes obsolete (*spent*) messages. [`System::check_forgetting`] checks it after
-//! an exhaustive search. On failure, the checker searches the unreduced model for a counterexample.
+//! For the removal of obsolete (*spent*) messages, [`System::check_forgetting`] runs after an
+//! exhaustive search. If that check fails, the unreduced model is searched for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -121,8 +121,8 @@ pub struct Finding<M: Model> {
     pub seconds: f64,
 }
 
-/// Checks, after a search, that removing spent (obsolete) messages was sound. Returns `None` if the
-/// model removes none. `whole` builds the unreduced model, in which a counterexample is sought.
+/// Checks that a finished search was right to remove obsolete messages. Returns `None` if the model
+/// removes none. The callback `whole` builds the unreduced model, for finding a counterexample.
 pub fn check<M>(
     model: &M,
     exploration: &Exploration<M>,
@@ -152,9 +152,9 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// Checks that removing obsolete messages was sound, if the search was exhaustive. `ask` performs
-/// the check, and returns the number of obsolete messages and a description of any violation. After
-/// a violation, `show` searches the unreduced model for a counterexample.
+/// Checks that removing obsolete messages was sound. Gives no verdict unless `is_exhausted`. The
+/// callback `ask` returns the number of obsolete messages and describes the violation, if there is
+/// one. The callback `show` then searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
     ask: impl FnOnce() -> (usize, Option<Vec<String>>),
@@ -238,8 +238,8 @@ pub fn check_symmetry<M: OfSystem>(model: &M, exploration: &Exploration<M>) -> O
     Some(found)
 }
 
-/// The type-erased part of [`check_symmetry`]. The caller must discard the `states` count unless
-/// the search visited each orbit exactly once.
+/// The part of [`check_symmetry`] that is independent of the model's type. The result's `states`
+/// count is valid only if the search visited each class of symmetric states exactly once.
 pub(crate) fn symmetry(
     tables: &Tables,
     is_exhausted: bool,

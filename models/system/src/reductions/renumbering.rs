@@ -1,6 +1,6 @@
-//! Builds quotients, which equate states that differ only in their ballots or terms.
+//! Builds quotient models, which treat states as equal up to a renumbering of ballots or terms.
 //!
-//! * **Claim:** states with the same canonical form have the same futures, so one of them suffices.
+//! * **Claim:** states with the same canonical form behave alike, so exploring one suffices.
 //! * **Condition:** such states have equivalent successors, by actions of the same fairness
 //!   classes. They also agree on every property.
 //! * **Checked:** the property `same_steps` compares the steps during the search, for 1 equivalence
@@ -53,8 +53,7 @@ pub fn bound_unstable_campaigns<P: Protocol + 'static, A: Application<P> + 'stat
     }));
 }
 
-/// A property which checks that equivalent states of a [`quotient`] have equivalent transitions.
-/// See [`Quotient::same_steps`].
+/// The invariant that equivalent states have equivalent transitions: see [`Quotient::same_steps`].
 pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     fairness: &[Fairness<Quotient<System<P, A>>>],
 ) -> Property<Quotient<System<P, A>>> {
@@ -175,8 +174,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.message_id(Envelope { from, to, message })
     }
 
-    /// The ballots or terms that `list` finds in `process`. The result is cached per process state,
-    /// so all calls on one system must pass the same `list`.
+    /// Returns `list(process)`: the ballots or terms in `process`. The result is cached per process
+    /// state, so all calls on one system must pass the same function as `list`.
     pub fn numbers_in_process(
         &self,
         process: InternedProcess<P>,

@@ -1,25 +1,25 @@
-//! The searches of Stateright's `ActorModel`. `ARCHITECTURE.md` follows one check through them.
+//! The searches of Stateright's `ActorModel`. `ARCHITECTURE.md` walks through an example.
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `model` | defines the runs and the properties under partial synchrony |
 //! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
-//! | `asynchronous` | finds every *tuple* (see below) before stabilisation, by subsumption |
-//! | `stable` | searches the runs after stabilisation from each tuple |
+//! | `asynchronous` | searches the phase before stabilisation, using subsumption |
+//! | `stable` | searches the phase after stabilisation, from the states that `asynchronous` finds |
 //! | `rounds` | checks only safety, one term or ballot at a time |
-//! | `sampling` | draws runs in which messages take time |
-//! | `verdicts` | replays each finding in the `model` |
+//! | `sampling` | simulates random runs with message delays |
+//! | `verdicts` | replays each example or counterexample in the `model` |
 //! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
 //! | `full` | visits every state, if a condition of the reductions fails |
 //!
 //! # Terms
 //!
 //! * A *local state* is one actor's state, timers, storage and pending random choices.
-//! * A *tuple* is a local state for each actor and the history: a state without its messages.
-//! * A *configuration* is a tuple after stabilisation, with the actors that stay down.
+//! * A *tuple* is a state without its messages: the history, plus each actor's local state.
+//! * A *configuration* is a tuple after stabilisation, plus the set of actors that stay down.
 //! * An *exchange* is the sequence of deliveries between two timeouts, which takes no time. A
 //!   *cascade* is an exchange that never ends.
-//! * A state or a step *shows* a property if it violates an invariant or satisfies a witness.
+//! * A state or step *shows* an invariant by violating it, and a `sometimes` goal by meeting it.
 
 mod asynchronous;
 mod full;

@@ -1,9 +1,9 @@
 //! Alternates between two *phases*, so that a shallow liveness violation is found early. `prefix`
 //! explores the pre-stabilisation states, and `stable` explores the post-stabilisation states.
 //!
-//! The phases switch at fixed state counts, so the results do not depend on the number of threads.
-//! There are two exceptions. A hash collision can change which run is reported. A search that stops
-//! at one violation may or may not have found a second bug.
+//! The phases switch at fixed state counts, so the number of threads can affect only two things:
+//! which run is reported after a hash collision, and which other bugs have been found when a
+//! violation stops the search.
 
 use itertools::Itertools;
 
@@ -21,8 +21,8 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// `catch_up` runs each time the number of expanded states doubles. From this many states on, the
-/// number must grow by [`LATER_FACTOR`] instead, because large sorted batches run faster.
+/// Below this many expanded states, the post-stabilisation phase runs whenever the count doubles.
+/// Later the count must grow by [`LATER_FACTOR`], because large sorted batches run faster.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.

@@ -77,8 +77,8 @@ pub struct Plan {
     /// The safety properties that are checked both before and after stabilisation.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// True if the search discards obsolete messages while it explores the deliveries between two
-    /// timeouts. This requires timer durations and a `spent` predicate.
+    /// True if the search discards obsolete messages during an *exchange* (the deliveries between
+    /// two timeouts). Requires timer durations, and a `spent` predicate to identify those messages.
     pub forgets_in_exchanges: bool,
     /// True if the user declared that the model's predicates ignore the network (`ignore_network`).
     pub is_declared: bool,
@@ -86,9 +86,9 @@ pub struct Plan {
     pub leads_to: Mask,
     /// The sets of crashed actors that the selected liveness properties tolerate. Set 0 is empty.
     pub downs: Vec<Down>,
-    /// Like `downs`, but for checking safety after stabilisation. It covers all liveness
-    /// properties, selected or not. Here, bit `i` of `Down::properties` stands for `goals[i]`.
-    /// Properties that declare no client all use the bit of the last goal.
+    /// The sets of crashed actors under which safety is checked after stabilisation. They come from
+    /// all liveness properties, even unselected ones. Bit `i` of `Down::properties` stands for
+    /// `goals[i]`. A property without a client is represented by the last entry of `goals`.
     pub safety_downs: Vec<Down>,
     /// One entry per liveness property, plus a final `Kind::DeliveriesEnd` entry. Empty if timers
     /// have no durations.
@@ -151,8 +151,6 @@ fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) ->
     all
 }
 
-/// Describes the liveness property at index `property`. An index past the last property gives a
-/// `Goal` of `Kind::DeliveriesEnd`.
 fn goal<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     typed: &mut TypedModel<A, C, H>,

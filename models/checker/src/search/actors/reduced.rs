@@ -81,8 +81,8 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
-/// Searches with symmetry reduction over `sets` of interchangeable actors. On an error, falls back
-/// to a search without symmetry. Returns a note on how symmetry was checked or why it was not used.
+/// Searches with symmetry reduction over `sets` of interchangeable actors, and retries without it
+/// if it may have caused a failure. Returns the report's note on symmetry.
 fn search(
     (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
     settings: &Settings<'_>,
@@ -133,8 +133,8 @@ fn search(
 ///
 /// # Errors
 ///
-/// If the model needs the full search. That includes a model that panics, because only the full
-/// search can report the run to the panic.
+/// If the model needs a search without subsumption. For example, if the model panics, only such a
+/// search can report the run that leads to the panic.
 pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     _shared: &Arc<PartialSynchrony<A, C, H>>,
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,

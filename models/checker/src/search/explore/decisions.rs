@@ -43,8 +43,7 @@ pub(super) struct Decision {
 type Case = (usize, usize);
 
 impl Decision {
-    /// Combines the findings for one property. A `None` stands for a check that was skipped, and
-    /// sets `is_open`.
+    /// Combines the findings for one property. `None` means that a check was skipped.
     fn of(findings: impl Iterator<Item = Option<Finding>>) -> Self {
         let mut decision = Self {
             lasso: None,
@@ -83,8 +82,8 @@ impl Decision {
 }
 
 impl Search<'_> {
-    /// Decides the liveness properties and collects the results. This may compact the visited
-    /// table, so no state can be inserted afterwards.
+    /// Decides the liveness properties and collects the results. Do not insert states into
+    /// `self.visited` afterwards, because this function may compact it.
     pub(super) fn decide(&self, explored: Explored, end: End) -> Searched {
         let table = self.visited.bytes_peak();
         let (places, steps) = explored.graph.bytes();
@@ -155,8 +154,8 @@ impl Search<'_> {
         )
     }
 
-    /// Collects the states that satisfy the goal, trigger and bound of a liveness property. Returns
-    /// `None` if the search did not record them, because `stop_at` names another property.
+    /// Returns `None` if the search did not record which states satisfy the property's predicates.
+    /// That happens if the option `stop_at` selects another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

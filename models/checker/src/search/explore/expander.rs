@@ -27,8 +27,8 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     next: Frontier<S::Word>,
 }
 
-/// A group of states that await expansion. `words` is the concatenation of the encoded states.
-/// `numbers` holds each state's provisional id in the visited table.
+/// States that await expansion. `words` concatenates their encodings. `numbers` holds their ids in
+/// the visited table, which may change when their breadth-first level is complete.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,
@@ -200,8 +200,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             self.successors.list.clear();
             let mut visitor = search.visited.visitor();
             for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
-                // If the model has panicked, skip the states with higher numbers. Only the panic in
-                // the lowest-numbered state is reported.
+                // `caught_at` is the lowest number of a state in which the model has panicked. Only
+                // that panic is reported, so states with higher numbers are skipped.
                 if number <= search.caught_at.load(Ordering::Relaxed) {
                     let begin = self.successors.list.len();
                     let is_complete = self.generate(state(at), number);
@@ -226,8 +226,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
     }
 
-    /// Generates the successors of `state`, and records which `planes` (state sets for the liveness
-    /// check) contain `state`. Returns `false` if the model panicked.
+    /// Generates the successors of `state`. Also records which liveness predicates (`planes`) are
+    /// true in `state`. Returns `false` if the model panicked.
     fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
         let search = self.search;
         self.successors.begun = 0;

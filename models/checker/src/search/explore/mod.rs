@@ -35,7 +35,7 @@ use verdicts::Replay;
 /// How many states a worker takes from the frontier at a time.
 const CHUNK: usize = 512;
 
-/// Like [`explore`](crate::explore()), but a custom `Stepper` generates the successors. It must
+/// Like [`explore`](crate::explore()), but with a custom successor generator. The `Stepper` must
 /// agree with `model` on steps and properties, because each reported run is replayed on `model`.
 #[doc(hidden)]
 pub fn explore_with<M, S: Stepper<M>>(
@@ -140,8 +140,7 @@ impl ClaimOutline {
     }
 }
 
-/// Lists the state predicates whose values the search must record to decide liveness. If `stop_at`
-/// names a property, only that property's predicates are listed.
+/// Lists the state predicates (`Plane`s) that the search must record to decide liveness.
 fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
     for (index, claim) in claims.iter().enumerate() {
@@ -203,8 +202,8 @@ struct Search<'a> {
     visited: Visited,
     classes: Classes,
     witnesses: Vec<Mutex<Option<Witness>>>,
-    /// For each property, whether an earlier level had a witness. Such a property is not checked
-    /// again, because later witnesses would be longer.
+    /// For each property, whether an example or a counterexample exists at a lower depth. If so,
+    /// the property is not checked again, because the search wants only a shortest run.
     found: Vec<AtomicBool>,
     unique: AtomicUsize,
     generated: AtomicUsize,
@@ -380,7 +379,7 @@ impl<'a> Search<'a> {
     }
 
     /// Finishes a breadth-first level by giving its new states their final ids. If liveness is
-    /// checked, this also adds the workers' recorded steps to the graph.
+    /// checked, also adds the steps in `parts` (the workers' results) to the graph.
     fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
         let first = explored.parents.len();
         explored.levels.push(first);
@@ -408,8 +407,7 @@ impl<'a> Search<'a> {
         level
     }
 
-    /// Stops checking each property that has an example or a counterexample, because later ones
-    /// would be longer. Returns true if such a property has `ends_search` set.
+    /// Updates `found`. Returns true if some property has both a witness and `ends_search` set.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
         for (index, claim) in self.claims.iter().enumerate() {
@@ -422,8 +420,8 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// Whether every property has an example or a counterexample. `SYMMETRIC` need not be decided,
-    /// because those runs are real even if the declared symmetry is wrong.
+    /// Whether every property has an example or a counterexample. The symmetry check (`SYMMETRIC`)
+    /// is exempt, because examples and counterexamples are real even if the symmetry is wrong.
     fn is_decided(&self) -> bool {
         let mut found = self.claims.iter().zip(&self.found);
         found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
@@ -440,8 +438,7 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Records a panic of the model. Of several panics, the one in the lowest-numbered state is
-    /// kept, and ties go to the earlier action.
+    /// Records a panic in the model. Keeps only the first panic, ordered by state and then action.
     fn caught_in(&self, place: Place, message: String) {
         let rank = |place| match place {
             Place::Initial(_) => (0, 0),

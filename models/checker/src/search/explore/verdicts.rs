@@ -48,8 +48,8 @@ pub(super) struct Replay<'a, M: Model> {
     pub properties: &'a [Property<M>],
     pub fairness: &'a [Fairness<M>],
     pub fingerprint: &'a dyn Fn(&M::State) -> Fingerprint,
-    /// Used to locate a nondeterministic step when a replay fails, so that the failure can be
-    /// reported as a verdict. If this is `None`, a failed replay panics.
+    /// Lists the successors that the search saw for a state. A failed replay uses them to find and
+    /// report the nondeterministic step. If this is `None`, a failed replay panics.
     pub successors: Option<SearchedSuccessors<'a, M>>,
     /// See [`crate::Settings::decides_within_boundary`].
     pub decides_within_boundary: bool,
@@ -230,8 +230,8 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // Some searches treat an action that has no next state as a stuttering step, and check
-            // step properties on that step. Try such actions too.
+            // If an action has no next state, some searches check step properties on a self-loop
+            // instead. Try those self-loops too.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;

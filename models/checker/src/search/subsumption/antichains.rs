@@ -38,8 +38,8 @@ pub trait MessageSets {
     /// Whether `selected` is a superset of `other`.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// Returns the union of `_set` and the first set in `_others` that can be merged with it. This
-    /// is called only by a search that merges message sets.
+    /// Finds the first set in `_others` that can be merged with `_set`, and returns their union.
+    /// `Antichains::insert` calls this only if `merges` is true.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -67,8 +67,8 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The state's message set, with processes renamed to match `tuple`. Several permutations can
-    /// give the same canonical `tuple`, so there is one entry for each distinct renamed set.
+    /// The state's message set, under each permutation of processes that yields the canonical
+    /// `tuple`. Equal sets appear once.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 
@@ -160,16 +160,15 @@ impl Antichains {
         antichain.map_or(&[], |antichain| &antichain.states)
     }
 
-    /// Returns state `number` in two parts: the ids of everything except its messages, and the ids
-    /// of its messages. Panics if the state has been subsumed.
+    /// Looks up a state, and returns `(state without its messages, messages)`. Panics if the state
+    /// has been subsumed.
     pub fn state(&self, number: Number) -> (&[Id], &[Id]) {
         let mut states = self.of(self.nodes[number as usize].key).iter();
         let state = states.find(|state| state.number == number);
         (state.expect("the state is maximal").words).split_at(self.width)
     }
 
-    /// Whether a stored state subsumes the given one: it has the same `key`, and a superset of
-    /// `messages`.
+    /// True if some stored state has this `key` and a superset of `messages`.
     #[inline]
     pub fn subsumes(
         &self,

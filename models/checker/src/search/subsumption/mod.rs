@@ -1,6 +1,6 @@
 //! Data structures for subsumption. A state's *tuple* is the state without its messages. State A
 //! *subsumes* state B if both have the same tuple and A has all of B's messages.
-//! * **Claim:** A can take every step that B can, so a search that skips B reaches every tuple.
+//! * **Claim:** A can take every step that B can, so the search can skip B and miss no tuple.
 //! * **Condition:** no guard or invariant depends on the absence of a message.
 //! * **Check:** the caller checks the condition, and falls back to the full search if it fails. See
 //!   `docs/evidence/reductions.md`.

@@ -20,8 +20,8 @@ const DEPTH_MAX: u32 = 256;
 /// The states that wait for their expansion.
 #[derive(Debug, Default)]
 pub struct Queue {
-    /// Yields the state with the least protocol progress. Ties go to the state with the most
-    /// messages, and then to the oldest.
+    /// Pops the state with the lowest `Candidate::progress`. Ties go to the state with the most
+    /// messages, and then to the state that was stored first.
     by_progress: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     by_depth: BinaryHeap<Reverse<(u32, Number)>>,
     /// Whether each state was expanded.

@@ -4,12 +4,12 @@
 //! deliveries go on forever, each process eventually stays in one strongly connected component
 //! (SCC) of its graph. Some messages must then cause each other in a cycle within those SCCs.
 //!
-//! The test looks for such a cycle separately for each reachable combination of local states.
-//! Pooling the messages of all combinations would give spurious cycles.
+//! The test looks for such a message cycle in each reachable combination of SCCs, one per process.
+//! Testing all combinations together would give spurious cycles.
 //!
-//! A message can arrive infinitely often only if a cycle causes it. The test therefore removes the
-//! deliveries of all other messages and repeats. The removal may split an SCC. A process can stay
-//! in only one of the pieces, so the test tries each piece separately.
+//! A message can arrive infinitely often only if it is reachable from a message cycle. The test
+//! therefore removes the edges that deliver other messages, and looks again. Removing edges may
+//! split an SCC. A process can stay in only one of the smaller SCCs, so the test tries each one.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -129,8 +129,7 @@ impl Cascades {
                 inner[before].push(reaction.clone());
             }
         }
-        // Ignore the components in which no reaction sends a message, because they cannot keep the
-        // network from draining.
+        // Ignore the SCCs that send no messages, because deliveries in them only drain the network.
         for reactions in &mut inner {
             if reactions.iter().all(|it| it.sent.is_empty()) {
                 reactions.clear();
@@ -143,8 +142,8 @@ impl Cascades {
         }
     }
 
-    /// Looks for a message that may be sent and delivered forever. `states` has one local state per
-    /// process. Each process is assumed to stay in the strongly connected component of that state.
+    /// Looks for a message that may be sent and delivered forever. Assumes that each process `i`
+    /// stays in the strongly connected component of its local state `states[i]`.
     pub fn endless(&mut self, states: &[u32]) -> Option<usize> {
         let components = states.iter().map(|state| self.component[*state as usize]);
         let components = components

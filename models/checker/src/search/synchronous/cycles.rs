@@ -66,8 +66,8 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // Symmetry reduction may rename processes along an edge, which changes `class.action`.
-            // If any edge renames them, compare only `class.kind`, which renaming preserves.
+            // Symmetry reduction may rename processes along an edge. That changes a fairness
+            // class's `action` but not its `kind`, so compare only kinds if some edge renames.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));
@@ -117,8 +117,7 @@ impl Part {
         }
     }
 
-    /// Returns a shortest path between two nodes, given as indexes into `members`. A path must
-    /// exist.
+    /// Returns a shortest path from `members[from]` to `members[to]`. A path must exist.
     fn way(&self, from: usize, to: usize) -> Vec<Edge> {
         let (mut parents, mut queue) = (vec![None; self.edges.len()], VecDeque::from([from]));
         while let Some(at) = queue.pop_front() {

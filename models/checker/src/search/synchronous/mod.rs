@@ -1,14 +1,14 @@
 //! Liveness under partial synchrony: after stabilisation, timers fire only on an empty network.
 //!
-//! * **Claim:** it suffices to start from each reachable state with its messages removed. The
-//!   deliveries before the first timeout are also steps of the asynchronous system. The safety
-//!   search has therefore already found the process states that those deliveries lead to.
-//! * **Condition:** no bound disables a delivery, the network drains, and the trigger of a *leads
-//!   to* stays true until its goal holds. `docs/evidence/reductions.md` has the full list.
+//! * **Claim:** the liveness search may start from each reachable state with its network emptied.
+//!   This skips the deliveries between stabilisation and the first timeout. They are also steps of
+//!   the asynchronous system, so the safety search has already found the resulting process states.
+//! * **Condition:** no bound disables a delivery, and the network drains. In "P leads to Q", P (the
+//!   trigger) stays true until Q (the goal) holds. `docs/evidence/reductions.md` has the full list.
 //! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! A cycle is fair if it takes every action ([`Class`]) that is enabled in one of its states. A
-//! system whose timers fire in round-robin order needs no fairness classes.
+//! Fairness is strong: a fair cycle takes an action of each [`Class`] that is enabled anywhere on
+//! the cycle. A system whose timers fire in round-robin order needs no fairness classes.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -47,8 +47,8 @@ pub trait Synchronous {
     /// Appends the steps from a state.
     fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop>;
 
-    /// The liveness properties that are waiting for their goal in `state`: the goal is required,
-    /// but is false.
+    /// Returns the liveness properties whose goal is false in `state`. A leads-to property counts
+    /// only if it has been triggered.
     fn pending(&self, state: Node) -> Mask;
 
     /// The maximum length of a run without a repeated state. The search gives up beyond it.
@@ -57,8 +57,8 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case wait for a liveness goal, measured in timeouts and in election campaigns. A
-/// timeout inside a cycle is not counted if it has a fairness [`Class`].
+/// The worst-case number of timeouts until a liveness goal holds. The count excludes timeouts that
+/// both lie on a cycle and have a fairness [`Class`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -129,7 +129,7 @@ impl SynchronousSearch {
         }
     }
 
-    /// Checks all runs from a start state.
+    /// Checks every run that begins in `start`.
     ///
     /// # Errors
     ///
@@ -206,9 +206,9 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Computes the longest wait for the goal of `property`, starting from any state in `members`.
-    /// `members` must be sorted and strongly connected. The wait from each successor outside
-    /// `members` must already be known.
+    /// Records the worst-case `Wait` for `property` over all runs that begin in `members`.
+    /// `members` must be sorted and strongly connected. Each successor outside `members` must
+    /// already have its `Wait` recorded.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -227,8 +227,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // If `is_endless`, a cycle contains a timeout that fairness does not constrain. A run can
-        // repeat that cycle any number of times, so the wait is unbounded.
+        // `is_endless` means that a cycle contains a timeout with no fairness class. A run can
+        // repeat that cycle any number of times, so the number of timeouts is unbounded.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }
@@ -253,8 +253,8 @@ impl<S: Synchronous> Judge<'_, S> {
         })
     }
 
-    /// Looks for a fair cycle in `component` that violates `property`. A cycle violates leads-to if
-    /// the goal is pending in every state, and eventually-always if it is pending in some state.
+    /// Looks for a fair cycle that violates `property`. For a leads-to property, `is_pending` must
+    /// hold in every state of the cycle. For an eventually-always property, one state is enough.
     fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         let is_pending = |member| self.is_pending(component.node(member), property);
         let members =

@@ -1,9 +1,9 @@
 //! Lets the table-driven engine in `crate::ids` search an [`ActorSystem`].
 //!
 //! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state per step. Two
-//! properties check that the engine agrees with the `ActorModel`. The first replays each distinct
-//! step of a process in the `ActorModel`, before the step is cached. The second compares all
-//! enabled steps in a sample of the states.
+//! properties check that the engine agrees with the `ActorModel`. One uses the `ActorModel` to
+//! replay each process step that the engine is about to cache. The other samples states, and checks
+//! that the engine and the `ActorModel` enable the same steps there.
 
 use std::sync::Arc;
 
@@ -81,8 +81,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Replays one step of `process` in the `ActorModel`, and returns whether the result matches
-    /// `after` and `events`. The other actors are taken from `state`.
+    /// True if the `ActorModel` also takes `process` to the state `after` on the input `happening`,
+    /// with the messages and outputs in `events`. `state` supplies the other actors.
     fn takes(
         &self,
         mut state: State<P, A>,

@@ -30,16 +30,16 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 
 /// The processes of a [`System`] as the actors of Stateright's `ActorModel`.
 ///
-/// The `ActorModel` holds the states, timers, storage and messages. It offers and takes every
+/// The `ActorModel` holds the states, timers, storage and messages. It lists and executes every
 /// delivery, drop, timeout, crash and recovery. This type adds what an `ActorModel` cannot express:
 ///
 /// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
 ///   them. A request reaches an actor as a timeout.
 /// * Actions are disabled if they exceed the limits on crashes, drops, partitions or timers.
-/// * The network loses surplus copies, obsolete messages, and messages of a crashing sender.
+/// * The network loses obsolete messages and those over its limits. A crash can lose sent messages.
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
-/// The result accepts the same properties as the `System`. It also has the same states, unless
+/// This model accepts the same properties as its `System`. It has the same states too, unless
 /// [only one process may start elections](crate::Environment::has_one_campaigner).
 #[derive_where(Debug)]
 pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
@@ -48,10 +48,10 @@ pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     actors: ActorModel<Member<P, A>, (), History<P, A>>,
 }
 
-/// The application's history of requests and outputs (`view`), and the environment's counters.
+/// The model's history variable: the client's requests and outputs, and the environment's counters.
 ///
-/// The other parts of the [`SystemState`] mirror the actors and the network, for properties to
-/// read. Equality and hashing ignore them.
+/// The wrapped [`SystemState`] also holds copies of the actors and the network, so that properties
+/// can read them. Equality and hashing ignore these copies.
 #[derive_where(Clone)]
 pub struct History<P: Protocol + 'static, A: Application<P> + 'static>(SystemState<P, A>);
 
@@ -100,7 +100,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     ///
     /// # Panics
     ///
-    /// If the disk is buffered, because an actor saves and sends in one step.
+    /// If the disk is buffered. An `ActorModel` cannot delay a write to a later step.
     pub fn new(mut system: System<P, A>) -> Self {
         system.promises.misses_steps = true;
         let environment = system.environment().clone();

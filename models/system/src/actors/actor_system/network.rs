@@ -49,8 +49,8 @@ pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
 }
 
 /// Applies the environment's bounds to `network`. Removes copies beyond `copies_max`, then messages
-/// that satisfy `is_forgotten`, then the oldest messages of overfull links. Under
-/// `FullLinks::HoldUp`, an overfull link makes this return `false` instead.
+/// that satisfy `is_forgotten`. If a link is still overfull, `FullLinks::PushOut` drops its oldest
+/// messages, and `FullLinks::HoldUp` makes this function return `false`.
 pub fn bound<M: Data>(
     network: &mut Network<Sent<M>>,
     environment: &Environment,

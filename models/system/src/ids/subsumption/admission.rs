@@ -15,15 +15,15 @@ pub struct Declined(pub String);
 #[derive(Clone, Debug, PartialEq)]
 pub enum Method {
     /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
-    /// because an example or counterexample remains one when messages are added to it.
+    /// because adding messages to a state never invalidates an example or a counterexample.
     Decided(Scope),
-    /// The property may read the whole state, and an example or counterexample is expected.
-    /// Subsumption may find one, but cannot prove that none exists.
+    /// The property may read the network, so subsumption cannot rule out an example or
+    /// counterexample. The model expects one to exist, so the search still looks for it.
     Witnessed,
     /// The property states that symmetry reduction is sound. It is checked on sampled states.
     Sample,
-    /// A liveness property under partial synchrony. A separate search checks it, by letting the
-    /// system stabilise in each stored *tuple* (a state without its messages).
+    /// A liveness property under partial synchrony. A separate search checks the runs after
+    /// stabilisation. It starts from each stored *tuple* (a state without its messages).
     FromTuples,
 }
 
@@ -65,8 +65,8 @@ fn method(outline: &Outline) -> Result<Method, Declined> {
         }
         _ if !is_opaque => Ok(Method::Decided(scope)),
         _ if outline.expects_witness() => Ok(Method::Witnessed),
-        // Assume that the property ignores the network, and hide the network from it. If the
-        // property does read the network, the checker falls back to the full search.
+        // The property does not declare what it reads, so try it with the network hidden. If it
+        // tries to read the network, the checker starts again without subsumption.
         Kind::Always | Kind::Sometimes => Ok(Method::Decided(Scope::of(Reads::AllButNetwork))),
         Kind::EveryStep | Kind::SomeStep => Err(Declined(format!(
             "'{name}' is a step property without a scope"

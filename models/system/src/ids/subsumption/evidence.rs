@@ -17,8 +17,8 @@ use crate::ids::{Action, Id, IdSystem, Message, Scratch};
 struct Opaque {
     index: usize,
     is_of_steps: bool,
-    /// Set when the property first reads the network. While this is false, the property is
-    /// evaluated on states without messages, which are cheaper to build.
+    /// True once the property has tried to read the network. Until then, the search omits the
+    /// messages from the states that it passes to the property, to save time.
     reads_network: bool,
 }
 
@@ -68,8 +68,8 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the state properties that declare what they read. If the predecessor `parent` is
-    /// given, it must already have been evaluated with the same `messages`.
+    /// Evaluates each state property that has a *scope*: a declaration of what it reads. `parent`
+    /// is an optional predecessor, which must already have been evaluated with these `messages`.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -97,10 +97,9 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// True if stuttering steps must be checked, because an assertion on `Protocol::step` failed.
-    ///
-    /// `Opaque` step properties can safely skip stuttering steps. If this search finds no example
-    /// or counterexample for such a property, the search without subsumption decides it.
+    /// True if stuttering steps must be checked. They must be once a *promise* (an assertion on
+    /// `Protocol::step`) has failed. Skipping them is safe for an `Opaque` property: unless this
+    /// search finds an example or a counterexample, a search without subsumption decides it.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)

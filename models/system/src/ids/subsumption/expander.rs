@@ -16,9 +16,9 @@ use crate::ids::orbits::Smallest;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Sampling rates for the two symmetry checks. Both run on each of the first `SAMPLE_FIRST` states.
-/// After that, every `PERMUTE_EVERY`th state has its properties evaluated on a permuted copy, and
-/// every `COMPARE_EVERY`th state is compared with its canonical form.
+/// Sampling rates for two symmetry checks. One checks properties on a permuted copy of every
+/// `PERMUTE_EVERY`th state. The other checks that canonicalisation preserves the transitions of
+/// every `COMPARE_EVERY`th state. Both also run on all of the first `SAMPLE_FIRST` states.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
@@ -31,8 +31,8 @@ pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
     /// `(p, n)`: a step of process `p` produced this state, and the first `n` messages come from
-    /// the parent state. [`Steps::close`] skips the deliveries that it already tried in the parent.
-    /// The caller must therefore have called `close` on the parent.
+    /// the parent state. [`Steps::close`] may skip those messages unless `p` is their receiver.
+    /// This is sound only if `close` has already run on the parent.
     inherited: Option<(ProcessId, usize)>,
 }
 
@@ -52,8 +52,8 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Caches canonicalisation as `hash of Split::tuple -> (permutation, canonical hash)`. There is
-    /// no entry if several permutations give the canonical form.
+    /// Maps the hash of a `Split::tuple` to the permutation that canonicalises it, and the hash of
+    /// the result. An entry is stored only if that permutation is unique.
     orbits: Cache<(usize, Key)>,
     /// Reusable buffers.
     spare: Vec<(Split, Vec<Action>)>,
@@ -158,8 +158,8 @@ impl<'a> Steps<'a> {
     }
 
     /// Evaluates the properties on a stored state. For a sample of the states, also evaluates them
-    /// on permuted copies, to detect an asymmetric property. Such a property gives a witness that
-    /// exists only in a copy, so replaying the witness fails.
+    /// on permuted copies. If only a copy is an example or counterexample, the later replay fails,
+    /// which reveals that the property is asymmetric.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -224,8 +224,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// True if a crash enables no timer and does not change what the application has observed
-    /// (`VIEW`). Any later step of another process could then have happened before the crash.
+    /// True if a crash enables no new timeout and leaves the application's history (`VIEW`)
+    /// unchanged. Every later step of another process could then have happened before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -240,8 +240,8 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Visits `down`, a state reached by crashes that no other process can notice. Explores only
-    /// recoveries and further crashes from it, because any other step could precede the crashes.
+    /// Visits the state `down`, reached by `crashes` that all satisfy `is_unnoticed`. Continues
+    /// only with recoveries and more crashes, because other steps can precede `crashes`.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -255,7 +255,7 @@ impl<'a> Steps<'a> {
         actions.clear();
         system.faults(&down.tuple, &mut actions);
         for &action in &actions {
-            // Explore a recovery only if `crashes` has one entry. "Crash A, crash B, recover A"
+            // Skip recoveries after two or more crashes, because "crash A, crash B, recover A"
             // reaches the same states as "crash A, recover A, crash B".
             let follows = match action {
                 Action::Recover(id) => crashes.len() == 1 && crashes[0].process() == Some(id),
@@ -276,8 +276,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// Applies `action`, writes the successor to `next`, and evaluates the step properties. Returns
-    /// `false` if the action leaves `tuple` unchanged. In that case `next.messages` is not updated.
+    /// Applies `action` and evaluates the step properties. If the action changes `tuple`, writes
+    /// the successor to `next` and returns `true`. Otherwise `next.messages` is left stale.
     #[inline]
     fn step(
         &mut self,
@@ -288,8 +288,8 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // Also check an action that only resends messages. It leaves this state unchanged, but it
-        // would change a subsumed state that lacks those messages.
+        // Evaluate step properties even if the action only resends messages. It is a no-op here,
+        // but this state also stands for states with fewer messages, which the action would change.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -342,8 +342,8 @@ impl<'a> Steps<'a> {
             && !(self.catalogue).is_spent(system, tuple, id, &mut self.scratch)
     }
 
-    /// Saturates a state: takes steps that only add messages, until none adds a new one. The result
-    /// subsumes all the intermediate states. Reports each action to `taken`.
+    /// Repeatedly takes the steps whose only effect is to send messages, until no new message
+    /// appears. The result subsumes every intermediate state. Calls `taken` with each action.
     pub fn close(
         &mut self,
         system: &IdSystem<'_>,
@@ -448,8 +448,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Estimates how far a run has advanced. The search expands states with less progress first, so
-    /// it usually discovers that a state is subsumed before expanding it.
+    /// Estimates how late in a run a state occurs. The search expands the lowest estimates first.
+    /// In this order, it usually finds a subsuming state before it expands the subsumed one.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.code.progress(part))

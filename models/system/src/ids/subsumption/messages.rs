@@ -1,7 +1,6 @@
 //! Stores sets of messages as unsorted lists of ids, and caches facts about messages per thread.
 //!
-//! Messages are listed in the order in which the run sent them, so the order is independent of how
-//! ids were assigned.
+//! Each list is in the order of sending, which does not depend on how ids were assigned.
 
 use foldhash::HashMap;
 use quorate::protocol::ProcessId;

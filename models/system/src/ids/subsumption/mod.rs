@@ -1,18 +1,17 @@
 //! Subsumption: skips a state if another state differs only by having more messages in flight.
 //!
-//! The part that must be equal is called the *tuple*. It holds the processes, the application's
-//! history, the counters and the *recorded* messages, which `Application::is_recorded` selects.
+//! A state's *tuple* holds the processes, the application's history, the counters and the messages
+//! that satisfy `Application::is_recorded`. Only states with equal tuples are compared.
 //!
-//! * **Claim:** keeping only the maximal states reaches every tuple. On a set network a delivery
+//! * **Claim:** the search still reaches every tuple. The network is a set from which a delivery
 //!   removes nothing, so a state can take every step of a state that it subsumes.
 //! * **Condition:** no step or property depends on the absence of an unrecorded message.
 //!   `docs/evidence/reductions.md` has the details and the rest of the argument.
 //! * **Checked:** by `admission` before the search, and by `probe` during it.
 //!
 //! States are expanded in batches. Worker threads only read the stored states, and their results
-//! are inserted in batch order. The outcome is therefore independent of the number of threads. The
-//! exception is the liveness search's count of non-quiescent states, which affects when a limit
-//! stops the search.
+//! are inserted in batch order. The number of threads therefore affects only one thing: how many
+//! non-quiescent states the liveness search counts towards the state limit.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -47,7 +46,7 @@ pub enum Mode {
     Exact,
     /// Like `Exact`, but stops once every property has an example or a counterexample.
     Confirming,
-    /// Merges two states if only their messages differ, and those messages have the same set of
+    /// Merges two states if only their messages differ and both states yield the same set of
     /// `Application::merge_key`s. The result has the messages of both, and may be unreachable.
     Merging,
 }
@@ -69,8 +68,8 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// This many transient states (see the field `transient`) count as one towards the state limit. The
-/// liveness search does not store them, but they can dominate its running time.
+/// This many *transient* states (stabilised but not quiescent) count as one towards the state
+/// limit. The liveness search does not store them, but they can dominate its running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
@@ -172,15 +171,14 @@ pub fn search<'a>(
         }
     }
     search.monitor.report(progress);
-    // If merging ran out of memory after seeing a possible violation, report `Found`. The caller
-    // then runs an exact search to confirm the violation.
+    // `End::Found` makes the caller recheck the suspected violation with `Mode::Exact`.
     if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
         search.result.end = End::Found;
     }
     Ok(search.result)
 }
 
-/// Whether a result for one property ends a `Mode::Exact` search. `outline` describes the property.
+/// True if a `Mode::Exact` search should stop once it has a result for the property `outline`.
 /// `is_witness` is true for an example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)

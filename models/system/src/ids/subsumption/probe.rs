@@ -34,11 +34,11 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
     (!was_read).then(|| result.unwrap_or_else(|panic| resume_unwind(panic)))
 }
 
-/// Runs the model's code.
+/// Runs `code`, which calls into the model, and catches its panics.
 ///
 /// # Errors
 ///
-/// If `code` reads the placeholder network or panics. The full search then reports the panic.
+/// If `code` reads a hidden network or panics. The search without subsumption then reports a panic.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

@@ -79,8 +79,8 @@ where
         Ok(())
     }
 
-    /// Checks that the permuted `input` yields the permuted `outcome`. `at` is the permutation's
-    /// index. `other` is the permuted state of the process before the step.
+    /// Checks that the step with `input` and `outcome` commutes with permutation number `at`.
+    /// `other` is the process's state before the step, already permuted.
     fn compare_step(
         &self,
         other: InternedProcess<P>,

@@ -4,11 +4,11 @@
 //!
 //! * **Claim:** one state of each orbit suffices.
 //! * **Condition:** the protocol, the application and the properties commute with each permutation.
-//!   [`Permute`] cannot see arithmetic on ids or their order, so the code may break this.
-//! * **Checked:** after the search, `differences` repeats each step of a process and of the
-//!   application under every permutation. During the search, [`SAME_STEPS`] checks that state
-//!   properties agree across each orbit. After `IMAGES_MAX` states, it compares only two states per
-//!   orbit. For one orbit in eight, it also compares the transitions.
+//!   Code that orders process ids or does arithmetic on them may violate this condition.
+//! * **Checked:** after the search, `differences` repeats each process step and application step
+//!   under every permutation. During the search, [`SAME_STEPS`] compares the state properties on
+//!   two states of each orbit. It also compares them on whole orbits, until it has covered
+//!   `IMAGES_MAX` states in total. For one orbit in eight, it compares transitions too.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -57,8 +57,8 @@ impl<P> Permutable for P where
 /// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the result
 /// with [`explore`](crate::explore) or on the command line.
 ///
-/// Liveness properties are dropped, because an orbit does not identify which process is starved.
-/// They are kept under [partial synchrony](crate::settle), whose search tracks permutations.
+/// Liveness properties are kept only under [partial synchrony](crate::settle), where the search
+/// tracks permutations. Without that tracking, a search cannot tell which process is starved.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,
@@ -160,8 +160,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         symmetry.map_or(&[], |symmetry| &symmetry.left_out)
     }
 
-    /// Describes the first asymmetry found; the list is empty if there is none. Returns `None`
-    /// without symmetry reduction. Call this only after an exhaustive search of this system.
+    /// Returns lines that describe the first asymmetry, or an empty list if there is no asymmetry.
+    /// Returns `None` if symmetry reduction is off. Call this only after an exhaustive search.
     pub fn check_symmetry(&self) -> Option<Vec<String>> {
         Some((self.permuting.as_ref()?.differences)(self))
     }
@@ -196,9 +196,9 @@ where
     }
 }
 
-/// Permutes the process ids in `process`. Among the effects that await a disk flush, consecutive
-/// sends are then sorted by receiver, as in a broadcast. Sorting is sound because no network
-/// preserves the order of messages to different receivers.
+/// Permutes the process ids in `process`. Some sends may be held back until a disk flush.
+/// Consecutive held-back sends are sorted by receiver, to match the order of a broadcast. This is
+/// sound because no network preserves the order of messages to different receivers.
 fn permuted_process<P: Permutable>(process: &Process<P>, to: &Permutation) -> Process<P> {
     let receiver = |release: &Release<P>| match release {
         Release::Send { to, .. } => Some(*to),

@@ -10,8 +10,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Returns an explanation if a bound disables a delivery, or if deliveries may never end.
-    /// `tuples` holds the visited states without their networks.
+    /// Returns an error message if a state-space bound disabled a delivery or a random choice, or
+    /// if deliveries may never end. `tuples` holds the visited states without their networks.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,

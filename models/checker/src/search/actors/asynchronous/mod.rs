@@ -1,10 +1,10 @@
-//! Searches the asynchronous phase, which ends at stabilisation. The network is duplicating.
+//! Searches the asynchronous phase, which ends at stabilisation. Messages may be duplicated.
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `subsumption` (uses `moves`, `bits`) | keeps only the states with maximal message sets |
-//! | `prefix` (uses `steps`) | drives that search, and evaluates the properties |
-//! | `conditions`, `obligations` | check the conditions of the reductions |
+//! | `prefix` (uses `steps`) | drives `subsumption`, and evaluates the properties |
+//! | `conditions`, `obligations` | check that the reductions are sound for the model |
 //! | `runs` | rebuilds and shortens the run to a state |
 
 pub mod bits;

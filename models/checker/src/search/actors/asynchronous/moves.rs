@@ -90,7 +90,7 @@ impl Moves {
     }
 
     /// Returns the envelope's bit position in a message set, allocating one if needed. Returns
-    /// `None` if the receiver is not an actor, unless `keeps_all` is set.
+    /// `None` if the receiver does not exist and `keeps_all` is false.
     fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
         let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
         let is_kept = self.keeps_all || inbox.is_some();
@@ -165,8 +165,8 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // Below, a delivery is skipped if an earlier step has the same result. Timeouts and
-                // steps that violate a property are always kept, because the report needs them.
+                // Below, a delivery that violates no property (`is_plain`) is skipped if an earlier
+                // step has the same result. The report needs all other steps, including timeouts.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {
@@ -201,8 +201,8 @@ impl Moves {
         spent.for_each(|it| bits::remove_all(network, it));
     }
 
-    /// Saturates `network` by repeatedly taking the steps that send messages and change nothing
-    /// else. Returns `false` if the network keeps growing without reaching a fixed point.
+    /// Saturates `network`: repeats the steps that send messages but leave `tuple` (local states
+    /// and history) unchanged. Returns `false` if `network` gains over `ANSWERS_MAX` messages.
     pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
         let messages_max = bits::count(network) + ANSWERS_MAX;
         while bits::count(network) <= messages_max {

@@ -1,7 +1,7 @@
 //! Checks that the trigger of a leads-to property stays true until its goal is true.
 //!
-//! The search after stabilisation relies on this, because it sees only the current state and cannot
-//! know about an earlier trigger. A step that breaks the rule *drops an obligation*.
+//! The liveness search relies on this rule, because it starts at stabilisation and cannot see
+//! earlier triggers. A step that breaks the rule *drops an obligation*.
 
 use super::subsumption::TupleId;
 use crate::search::actors::ids::network::NONE;
@@ -38,8 +38,8 @@ impl Obligations {
         }
     }
 
-    /// A quick test of whether `note_step` is needed. It is true if some property awaits its goal
-    /// in `from`, while both its trigger and its goal are false in `to`.
+    /// False if the caller can skip `note_step`. True if some property's trigger may be true in
+    /// `from` and false in `to`, while its goal is false in both.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Evaluates a new `tuple` (a state without its messages) under each set of crashes in `downs`.
-    /// Adds a property to `dropped` if the crashes falsify its trigger while its goal stays false.
+    /// Records the `Goals` of `tuple`, a state without its messages. Adds a property to `dropped`
+    /// if its trigger turns false, and its goal stays false, when some set in `downs` crashes.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -59,8 +59,8 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // Deliveries and random choices may still be pending at stabilisation, so check them with
-        // every set of crashed actors. Check other inputs only with `downs[0]`, the empty set.
+        // A delivery or a random choice may be left over at stabilisation, and run while actors are
+        // down. Check these with every entry of `downs`, and other inputs with no actor down.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

@@ -59,8 +59,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // The user's `spent` predicate identifies obsolete messages, and only a complete search can
-        // verify it. A search guided by `distance` stops early, so it ignores the predicate.
+        // Discard obsolete (*spent*) messages only if no `distance` guides the search. A guided
+        // search stops early, so it cannot verify that those messages have no effect.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -137,17 +137,17 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // `within_boundary` rejects this state, but the user has not declared `ignore_network`.
-            // Pruning is sound only if the boundary ignores the network. Keeping is always sound.
+            // `within_boundary` rejected this state without seeing its messages. Pruning the state
+            // could be unsound, because the user has not declared `ignore_network`.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Tests the `ignore_network` declaration on one state. Removing the messages or crashing
-    /// actors must not affect `within_boundary` or any property that receives the whole state.
-    /// Without the declaration, only `within_boundary` is tested.
+    /// Checks that `within_boundary` ignores this state's messages. If the user declared
+    /// `ignore_network`, the check also covers the properties that take the whole state as an
+    /// argument, and crashing actors must not change the results either.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -156,8 +156,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
-            // Test `within_boundary` on the largest network so far. If that function is the only
-            // limit on the network's size, the search would otherwise never end.
+            // This network is the largest so far. Give up if `within_boundary` rejects it. A search
+            // that ignored the user's limit on the network's size might never end.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within

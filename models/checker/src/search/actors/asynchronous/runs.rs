@@ -108,8 +108,8 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// Returns a run to state `number`, and appends `last`. The search is not breadth-first, so the
-    /// run may have needless steps. A step is removed if `is_wanted` accepts the new final state.
+    /// Returns a run to state `number`, followed by `last`. Shortens it, because the search is not
+    /// breadth-first: omits a step if the run without it ends in a state that `is_wanted` accepts.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
@@ -156,9 +156,9 @@ impl Prefix<'_> {
         })
     }
 
-    /// Builds a shortened run to state `number`, followed by the synchronous suffix `stable`.
-    /// Shortening preserves the final states of the running actors. With `is_whole`, it also
-    /// preserves the history and the states of the crashed actors.
+    /// Builds a shortened run to state `number`, where the system stabilises and continues with
+    /// `stable`. If `is_whole`, shortening preserves the final history and every actor's final
+    /// state. Otherwise it preserves only the final states of the actors outside `stable.down`.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

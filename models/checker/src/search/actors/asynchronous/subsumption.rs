@@ -6,9 +6,9 @@
 //!   crash can be postponed until just before its recovery, so the two form one step.
 //! * **Condition:** the network may duplicate messages, so a delivery removes none. The properties
 //!   and `within_boundary` read neither the network nor which actors are down.
-//! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if its
-//!   type hides the network or the user declares `ignore_network`. `prefix.rs` detects most false
-//!   declarations, but not all, by evaluating with and without messages and with actors down.
+//! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if the
+//!   property has no access to the network, or if the user declares `ignore_network`. `prefix.rs`
+//!   tests that declaration by removing messages and crashing actors, but can miss a false one.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -27,9 +27,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// One expansion in this many takes the oldest state instead of following the priority queue. A
-/// buggy protocol can have infinitely many high-priority states, which would starve the rest and
-/// could hide a violation.
+/// Once in this many expansions, the search picks the oldest unexpanded state. Otherwise a buggy
+/// protocol with infinitely many high-priority states could starve the rest, and hide a violation.
 const OLDEST_EVERY: usize = 32;
 /// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
@@ -78,8 +77,8 @@ impl Parent {
 #[derive(Default)]
 pub struct Subsumption {
     pub moves: Moves,
-    /// Whether states that differ only in their messages are merged into one, with the union of the
-    /// messages. This over-approximates the reachable states.
+    /// If true, the search merges states that differ only in their messages. The merged state has
+    /// the union of the messages, so it may be unreachable.
     pub merges: bool,
     /// The permutations for symmetry reduction. Each fixes the initial local states and history.
     permutations: Permutations,
@@ -89,8 +88,8 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// The depth of each local state or history: the number of changes that first led to it.
-    /// Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
+    /// For each local state or history, how many times it had changed when the search first reached
+    /// it. Symmetric values share an entry. `Antichain::rank` sums the entries for a state's parts.
     ranks: HashMap<u32, u32>,
     /// The states to expand, lowest `Antichain::rank` first. Ties go to the one with most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -174,8 +173,8 @@ impl Subsumption {
         is_new
     }
 
-    /// Records how far the state from `propose` is estimated to be from an example or a
-    /// counterexample. Nearer states are expanded first, because this sets the high bits of `rank`.
+    /// Sets the priority of the state that `propose` last computed. `distance` estimates how far
+    /// that state is from an example or a counterexample. Nearer states are expanded first.
     pub fn set_distance(&mut self, distance: u16) {
         let rank = &mut self.antichains[self.id as usize].rank;
         *rank = rank.saturating_add(u32::from(distance) << u16::BITS);

@@ -67,8 +67,8 @@ fn action<A: CheckableActor, H: History>(parts: &Mirrors<A, H>, input: Input) ->
     }
 }
 
-/// Computes the outcome of a step by calling the model. The step runs on an ordered network that
-/// holds at most the message to deliver, so the resulting network is exactly what the actor sent.
+/// Calls the model to compute a step. The step starts from an ordered network that is empty except
+/// for the message being delivered, if any. The network then ends up with only the sent messages.
 #[cold]
 fn outcome<A: CheckableActor, C, H: History>(
     model: &ActorModel<A, C, H>,

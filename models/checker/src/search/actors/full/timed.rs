@@ -1,5 +1,5 @@
-//! Checks liveness with timer durations, without state-space reduction. The search visits every
-//! state of the asynchronous phase. From each state, `stable::timed` checks the synchronous phase.
+//! Checks liveness with timer durations, without state-space reduction. This module enumerates the
+//! pre-stabilisation states. `stable::timed` checks the runs that stabilise in each of them.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -76,9 +76,8 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 }
 
-/// Checks the synchronous phase of each run. Each property in `parts` must be a
-/// [`Liveness`](crate::Liveness) property, [`DELIVERIES_END`], or a safety property that also
-/// applies after stabilisation.
+/// Checks the part of each run that follows stabilisation. Each property in `parts` must be a
+/// [`Liveness`](crate::Liveness) property, be [`DELIVERIES_END`], or be in `model.throughout`.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -121,8 +120,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // `plan.goals` has an extra entry at index `own.end`. That entry checks only safety,
-            // and covers the stabilised runs that have no client.
+            // `plan.goals` has one entry per liveness property, then one at `own.end` for safety.
+            // The safety entry covers the runs in which no liveness property's client is active.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -217,8 +216,8 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // Fall back to `explore_model`, which can report the run that led to a panic. It
-            // ignores deadlines, so a `Liveness` property that passes there stays undecided.
+            // Fall back to `explore_model`, which can report the run that led to a panic. The
+            // fallback ignores deadlines, so it cannot prove a `Liveness` property.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

@@ -50,8 +50,8 @@ pub struct Outcome {
     pub local: Id,
     /// The envelopes, in the order in which the actor sends them.
     pub sent: SmallVec<[Id; 4]>,
-    /// The timers that the step sets, as the sorted ids of their timeout actions. Empty if timers
-    /// have no durations.
+    /// The sorted ids of the timeout actions whose timers this step starts. Empty if the model
+    /// ignores timer durations.
     pub set: SmallVec<[Id; 4]>,
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
@@ -145,8 +145,8 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Crashes the actors in `down`, and evaluates `state`. Returns the result of
-    /// `within_boundary`, and the properties in `open` that have this state as a witness.
+    /// Evaluates `state` with the actors in `down` crashed. Returns `within_boundary`'s result, and
+    /// the properties in the mask `open` for which the state is an example or counterexample.
     fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread. Both caches share the interned values. Of the properties
-    /// that declare what they read, the new cache evaluates only those in `wanted`.
+    /// Returns a cache for another thread. Both caches share the interned values. The new cache's
+    /// `shown_in_scopes` evaluates only the properties in `wanted`.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -140,8 +140,8 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        // Check that each permuted step yields the permuted history. This can fail if a symmetric
-        // actor sends the same messages in a different order.
+        // Check symmetry: permuting the actor ids in a step must permute the resulting history.
+        // This can fail if two interchangeable actors send their messages in different orders.
         for by in self
             .group
             .others()
@@ -167,8 +167,8 @@ impl Cache {
 
     /// Records how the search treated a step. The report uses this record.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
-        // Record every permuted copy of a timeout. A timer may contain an actor's id, so symmetry
-        // reduction would otherwise hide some timers from the report.
+        // Record a timeout under every permutation of actor ids. A timer may contain an id, so
+        // symmetry reduction would otherwise hide some timers from the report.
         let is_timeout = matches!(input, Input::Timeout(_));
         if is_timeout && !self.orbits.noted.insert((mark, input)) {
             return;

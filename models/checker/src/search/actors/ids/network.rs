@@ -1,8 +1,8 @@
 //! Defines the layout of a state, and implements Stateright's three networks on interned values.
 //!
 //! A state lists the history variable, the last delivered envelope, each actor's local state, and
-//! each copy of an envelope in flight. Envelopes are sorted by *rank*: their link if the network is
-//! ordered, and otherwise their hash. The first envelope of each rank is deliverable.
+//! the envelopes in flight. An ordered network sorts them by link, and delivers only each link's
+//! first. Other networks sort them by hash, and deliver any. The code calls the sort key `rank`.
 
 use std::hash::Hash;
 

@@ -1,6 +1,6 @@
-//! Evaluates properties on interned states. A *scoped* property is split into clauses. Each clause
-//! reads a small part of the state, such as a *view* (a projection of one actor's state). Clause
-//! results are cached by argument.
+//! Evaluates properties on interned states. A *scoped* property is split into *clauses*: predicates
+//! that each read a small part of the state, such as a projection of one actor's state (a *view*).
+//! A clause is evaluated once per distinct input.
 
 use std::sync::Arc;
 
@@ -44,8 +44,8 @@ pub struct Views {
     of_locals: Vec<[Option<Id>; 2]>,
     /// One list per `Class`, indexed by permutation. Each item is an id in `values`.
     classes: Lists,
-    /// This field and the next three cache the results of the `History`, `Actor`, `Pair` and
-    /// `Joint` clauses. A property's bit is set if any of its clauses is true.
+    /// This field and the next three cache the results of `Clause::History`, `Actor`, `Pair` and
+    /// `Joint`, respectively. A property's bit is set if at least one of its clauses is true.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
@@ -252,9 +252,9 @@ impl Cache {
         shown
     }
 
-    /// Evaluates the properties in the mask `open` that read whole states. The returned flag is
-    /// true if the state is within the model's boundary. The returned mask holds the properties for
-    /// which the state is an example or a counterexample.
+    /// Evaluates each property that is both in `open` and in `Properties::unscoped`. The returned
+    /// flag is true if the state is within the model's boundary. The returned mask holds the
+    /// properties for which the state is an example or a counterexample.
     pub fn judge(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -263,8 +263,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // Skip the symmetry check if there is nothing to evaluate and the state is within the
-        // boundary (`own.0`). A permuted copy may be outside, but including it only adds states.
+        // Skip the symmetry check if no property is left and the state is within the boundary
+        // (`own.0`). At worst, the search then also covers permuted states outside the boundary.
         if open == 0 && own.0 {
             return own;
         }

@@ -1,5 +1,5 @@
-//! Interns sets of actor states and sets of histories. The search in `rounds` puts a set's id in
-//! place of a single value's id, to represent many states at once.
+//! Interns sets of actor states and sets of histories. The `rounds` module represents many states
+//! at once by storing a set's id in place of a single value's id.
 
 use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::Arc;
@@ -34,12 +34,12 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Maps a set of actor states to an entry of `classes`, which lists the members' equivalence
-    /// classes. Two states are equivalent if no property can distinguish them.
+    /// Maps a set of actor states to the list of their equivalence classes, as an index into
+    /// `classes`. Two states are equivalent if no property can distinguish them.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// These three maps cache the property clauses on a history, on an actor and on a pair of
-    /// actors. In their keys, an `Id` is a set of histories and a `u32` indexes `classes`.
+    /// These three maps cache the results of `Clause::History`, `Clause::Actor` and `Clause::Pair`.
+    /// In their keys, an `Id` is a set of histories and a `u32` indexes `classes`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -128,8 +128,9 @@ impl Cache {
         })
     }
 
-    /// Returns the properties that have an example or counterexample in the product of the sets in
-    /// `tuple`: one set of histories, and each actor's set of states. Skips `Clause::Joint`.
+    /// `tuple` holds a set of histories and a set of states per actor. Returns the properties for
+    /// which some choice of one member per set is an example or a counterexample. Ignores
+    /// `Clause::Joint`, which reads all actors at once.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

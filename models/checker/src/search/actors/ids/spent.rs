@@ -1,4 +1,4 @@
-//! The searches forget *spent* messages, which their receiver will ignore from now on.
+//! A message is *spent* if its receiver will ignore it from now on. Searches forget such messages.
 //!
 //! * **Claim:** forgetting a spent message does not change which combinations of local states and
 //!   histories are reachable.

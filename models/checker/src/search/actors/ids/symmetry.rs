@@ -2,9 +2,9 @@
 //!
 //! * **Claim:** states that differ only by a permutation of the actors behave alike, so the search
 //!   needs only one of them.
-//! * **Condition:** renaming is a group action, and every function of the model commutes with it.
+//! * **Condition:** permuting actors is a group action that commutes with every model function.
 //! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
-//!   Functions of the whole state are checked up to a [limit](COMPARISONS_MAX), and then sampled.
+//!   After a [limit](COMPARISONS_MAX), functions of the whole state are checked only on a sample.
 //!   The `spent` predicate, which identifies obsolete messages, is checked separately.
 
 use std::sync::atomic::Ordering::Relaxed;
@@ -23,9 +23,8 @@ use super::{Cache, at};
 use crate::search::actors::model::Mark;
 use crate::search::distinct::lock;
 
-/// The budget for comparing whole states with their permuted copies. After this many comparisons,
-/// only one state in [`SAMPLE_EVERY`] is checked. The budget does not apply to groups with at most
-/// [`ALWAYS_COMPARED_MAX`] permutations.
+/// If the group has more than [`ALWAYS_COMPARED_MAX`] permutations, then after this many
+/// comparisons of states with their permuted copies, only one state in [`SAMPLE_EVERY`] is checked.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
@@ -41,8 +40,8 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// `places[table(part, id)][id]` is `(first, by)`. The value's orbit begins at `images[first]`,
-    /// and permuting that entry with `by` gives the value.
+    /// Maps a value, at `[table(part, id)][id]`, to `(index, permutation)`. Its orbit begins at
+    /// `images[index]`, and `permutation` maps that entry to the value.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
@@ -160,8 +159,8 @@ impl Cache {
         })
     }
 
-    /// Keeps the permutations in `among` that map `tuple` (local states and history) to canonical
-    /// form. That form has the lexicographically smallest hashes, with the `down` actors last.
+    /// Filters `among` to the permutations that make `tuple` lexicographically smallest. Actors
+    /// compare by `(is down, hash of local state)`, and the hash of the history breaks ties.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();

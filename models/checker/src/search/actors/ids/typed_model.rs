@@ -107,8 +107,8 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
         Ok(typed)
     }
 
-    /// Interns `state`. Returns the ids of its history and local states, and separately the ids of
-    /// its envelopes in flight. Envelopes on the same link keep their order.
+    /// Interns `state`, and returns two lists of ids. The first has the history and each actor's
+    /// local state. The second has the messages in flight, and preserves the order on each link.
     pub fn ids_of(&mut self, state: &State<A, H>) -> (Vec<Id>, Vec<Id>) {
         let actors = 0..self.model.model.actors.len();
         let mut tuple = vec![
@@ -142,7 +142,7 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
     }
 
     /// Calls the actor's handler for `input`, as `ActorModel::next_state` does. Returns the new
-    /// local state, without applying the commands in `out`.
+    /// local state, or `None` if the step is skipped as a no-op. The caller must apply `out`.
     fn handle(&self, local: Id, input: Input, out: &mut Out<A>) -> Option<Cow<'_, Local<A>>> {
         let (model, old) = (&self.model.model, self.parts.locals.get(local));
         let (id, actor) = (old.actor.into(), &model.actors[old.actor]);

@@ -56,9 +56,9 @@ impl<A: Actor> Liveness<A> {
         }
     }
 
-    /// Whenever the trigger is true, the goal is true in that state or a later one. The trigger
-    /// must stay true until the goal is reached, even across crashes. Otherwise only the full
-    /// (unreduced) search can decide the property.
+    /// Requires that whenever `trigger` is true, `goal` is true in that state or a later one. The
+    /// reduced searches can decide this property only if `trigger` stays true until `goal` is true,
+    /// even across crashes. The full search has no such restriction.
     pub fn leads_to(
         name: &'static str,
         trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
@@ -70,8 +70,8 @@ impl<A: Actor> Liveness<A> {
         }
     }
 
-    /// Also checks the runs in which up to `count` of these actors stay down forever. By default,
-    /// all actors recover. If `actors` is empty in every call, the property is reported as vacuous.
+    /// Also checks the runs in which up to `count` of `actors` stay down forever. By default, all
+    /// actors recover. The property is vacuous if you call this but never name an actor.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -97,9 +97,9 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Sets a deadline for the goal. It counts from stabilisation or from the trigger, whichever is
-    /// later. A run that misses it is a finite counterexample, and needs no cycle. Requires
-    /// [`with_durations`](crate::ModelCheck::with_durations).
+    /// Requires the goal to be reached within `deadline`. Time counts from stabilisation, or from
+    /// the trigger of `leads_to` if that is later. A counterexample is a finite run that misses the
+    /// deadline. Needs [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self

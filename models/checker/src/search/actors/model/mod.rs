@@ -1,6 +1,6 @@
-//! Defines partial synchrony as a model that wraps an `ActorModel` and takes its steps.
+//! Wraps an `ActorModel` to make it partially synchronous.
 //!
-//! The full search and the web UIs run this model. Reduced searches use it to replay their traces.
+//! The unreduced search and the web UIs run this model. Reduced searches replay their traces on it.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Debug};
@@ -43,8 +43,8 @@ type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool +
 type NewHost<A> = Arc<dyn Fn(&A) -> Box<dyn Host<A>> + Send + Sync>;
 type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
 
-/// An `ActorModel` that is asynchronous until it stabilises. [`ModelCheck::partial_synchrony`]
-/// makes one, and states the assumptions.
+/// An `ActorModel` that is asynchronous until it stabilises. Create one with
+/// [`ModelCheck::partial_synchrony`], whose documentation lists the assumptions.
 ///
 /// [`ModelCheck::partial_synchrony`]: crate::ModelCheck::partial_synchrony
 #[derive_where(Clone)]
@@ -73,8 +73,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether to omit `Drop` actions. A drop is still offered if another action would violate
-    /// `within_boundary`, or if the message could arrive after stabilisation.
+    /// If true, a message can be dropped in only two cases: it could arrive after stabilisation, or
+    /// some other action from the same state would violate `within_boundary`.
     omits_drops: bool,
 }
 
@@ -186,8 +186,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// Returns a copy with fewer runs. The copy never stabilises if `stabilises` is false. It may
-    /// omit message drops if `hides_network` is true, so no property may then read the network.
+    /// Returns a copy with fewer runs. If `stabilises` is false, the copy never stabilises. Set
+    /// `hides_network` only if no property reads the network: the copy may then omit message drops.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -268,8 +268,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // Also stabilise without a client, to check the wrapped `ActorModel`'s own properties.
-        // Those properties apply only if no actor is down.
+        // Also offer a `Stabilise` action with no client, to check the wrapped `ActorModel`'s own
+        // properties. This action requires all actors to be up.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -286,8 +286,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns each pending timer that satisfies `is_due`, unless its timeout is a no-op. The
-    /// result can include timers in `state.fired`.
+    /// Returns the pending timers that satisfy `is_due` and whose timeout has an effect. Does not
+    /// filter out the timers in `state.fired`.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {
@@ -481,8 +481,7 @@ impl<A: CheckableActor, C, H: History> Model for PartialSynchrony<A, C, H> {
                     next
                 }
                 None => {
-                    // A timer can fire a second time only once all due timers have fired. A repeat
-                    // therefore starts a new round.
+                    // Timers take turns, so a timer that fires again starts a new round of turns.
                     if let (ActorModelAction::Timeout(id, timer), true) = (&action, is_stable)
                         && !fired.insert((*id, timer.clone()))
                     {

@@ -1,8 +1,8 @@
 //! Adapts properties and fairness assumptions to partial synchrony.
 //!
 //! A run that never stabilises satisfies every liveness property, so no fairness is needed before
-//! stabilisation. The state remembers which triggers still await their goals, so a trigger before
-//! stabilisation counts too.
+//! stabilisation. However, a leads-to property may be triggered before stabilisation. The state
+//! therefore records which triggered properties still await their goals.
 
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ pub struct Obligation<A: CheckableActor, C, H: History> {
 }
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// Returns, for each obligation, whether it has been triggered and still awaits its goal in
-    /// `state`. `before` is the previous state, or `None` if `state` is initial.
+    /// Returns one flag per (trigger, goal) pair: true if the trigger has held and the goal has not
+    /// held since. `before` is the predecessor of `state`, or `None` if `state` is initial.
     pub(super) fn pending(&self, before: Option<&State<A, H>>, state: &State<A, H>) -> Vec<bool> {
         let is_pending = |(index, it): (usize, &Obligation<A, C, H>)| {
             let was_pending = before.map_or(it.trigger.is_none(), |before| before.pending[index]);
@@ -48,8 +48,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// Registers the `added` (trigger, goal) pairs and returns their leads-to condition: if a
-    /// trigger awaits its goal while `applies` holds, then the goal must eventually hold.
+    /// Registers the (trigger, goal) pairs in `added`. The returned condition requires a pair's
+    /// goal to follow each state in which the pair is `pending` and `applies` is true.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,
@@ -122,9 +122,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         }
     }
 
-    /// Converts a property of the `ActorModel`. A safety property covers only the states before
-    /// stabilisation, unless it is in [`Self::throughout`]. A liveness property covers the runs in
-    /// which all actors recover.
+    /// Converts a property of the `ActorModel`. A safety property applies after stabilisation only
+    /// if [`Self::throughout`] lists it. A liveness property applies only to runs that stabilise
+    /// with no crashed actor and no `Liveness` client.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))

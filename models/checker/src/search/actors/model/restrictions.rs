@@ -50,8 +50,8 @@ pub struct Tally<T> {
     has_changed: AtomicBool,
     /// The sets of actors that were down at stabilisation. Only the unreduced search records them.
     pub downs: Mutex<BTreeSet<Vec<Id>>>,
-    /// The eventually-always properties whose goal was false at some point after stabilisation.
-    /// Only the unreduced search records them.
+    /// The eventually-always properties whose goal was false in some stabilised state. Only a
+    /// search without reductions records them.
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
@@ -59,13 +59,13 @@ pub struct Tally<T> {
 pub struct Restrictions {
     /// The lines to print in the report, one for each effect.
     pub lines: Vec<String>,
-    /// True if the restrictions removed steps and left the system frozen until stabilisation: no
-    /// remaining step changes an actor's state or the history.
+    /// True if the restrictions removed some steps, and no step before stabilisation changed an
+    /// actor's state or the history.
     pub remove_all: bool,
     /// The liveness properties that call `tolerating`, but name no actor that may stay down.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties with an untested crash scenario: they allow a set of actors to stay down, but
-    /// no run stabilises with that set down. Valid only after an unreduced search.
+    /// The properties that tolerate the crash of some set of actors, although no run stabilises
+    /// with exactly that set down. Valid only after a search without reductions.
     pub lack_crashes: Vec<&'static str>,
     /// The eventually-always properties whose goal is never false after stabilisation. Valid only
     /// after an unreduced search, and empty if timers have durations.

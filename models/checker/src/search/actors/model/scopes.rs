@@ -82,8 +82,8 @@ impl Clause {
 /// The conditions of an [invariant](crate::ModelCheck::invariant), all of which must hold. `S` is
 /// an actor's state, and `H` is the history.
 ///
-/// A *view* copies the part of an actor's state that a condition reads. The search evaluates the
-/// condition once for each distinct argument, so a smaller view makes it faster.
+/// A `view` function extracts the part of an actor's state that a condition reads. The search
+/// caches the condition's results by argument, so extracting less makes the search faster.
 #[must_use = "return it to `ModelCheck::invariant`"]
 pub struct Invariant<S, H>(pub(crate) Vec<Clause>, pub(crate) PhantomData<fn(&S, &H)>);
 

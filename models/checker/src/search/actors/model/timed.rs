@@ -44,7 +44,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
     }
 
     /// Takes a step of the `ActorModel`. Stateright ignores a timeout that only restarts its timer.
-    /// If timers have durations, this function keeps that timeout, so that time can advance.
+    /// If timers have durations, such a timeout counts as a step here, so that time can advance.
     pub(super) fn actor_step(
         &self,
         actors: &ActorModelState<A, H>,
@@ -102,8 +102,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         spans.collect()
     }
 
-    /// Returns an actor's pending timers after a step. A timer in `set` gets a new clock, and
-    /// `kept` supplies the clocks of the others.
+    /// Returns an actor's pending timers after a step. `set` holds the timers that the step
+    /// started, which get new clocks. `kept` looks up the clocks of the other timers.
     ///
     /// `after` and `set` come from separate calls of the handler. If they disagree, the handler is
     /// nondeterministic, and an error is recorded.
@@ -184,8 +184,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Prepares `clocks` for stabilisation. If `client` is the name of a liveness property, that
-    /// property's client starts.
+    /// Prepares `clocks` for stabilisation. A liveness property may declare a client that sends
+    /// requests periodically. `client` names the property whose client starts now.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -214,8 +214,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             .collect()
     }
 
-    /// Lists the actions of a quiescent state after stabilisation. Each timeout is offered only at
-    /// its earliest and latest times. A run reaches the times in between through `Wait` actions.
+    /// Lists the actions of a stabilised state with no message in flight. Each timeout is listed
+    /// only with its minimum and maximum delay. `Wait` actions cover the delays in between.
     pub(super) fn timed_actions(
         &self,
         state: &State<A, H>,

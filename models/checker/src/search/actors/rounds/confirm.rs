@@ -37,21 +37,21 @@ pub enum Target<'a> {
     Property(usize),
 }
 
-/// A state's distance from the suspected example or counterexample, and the next step towards it.
-/// The flag says whether that step delivers a message from another round.
+/// The number of steps from a state to an unconfirmed example or counterexample, and the first of
+/// those steps. The `bool` is true if that step delivers a message from another round.
 type Way = (u16, Option<(Step, bool)>);
 
-/// The paths to a suspected example or counterexample. `rounds` lists the last round first. Each
-/// round maps a state's [`signature`] to its distance and next step.
+/// The paths to an unconfirmed example or counterexample. `rounds` has one map per round, in
+/// descending order of rounds. Each map is keyed by a state's [`signature`].
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, Way>)>,
     farthest: u16,
 }
 
-/// Returns a lookup key that a real state shares with its abstraction in `round`. Permuting the
-/// actors does not change the key. The user's abstraction (`keys`) applies to the history variable
-/// and to the local states of earlier rounds.
+/// Returns a value that is equal for a real state and its abstraction in `round`, however the
+/// actors are permuted. The user's abstraction functions (`keys`) are applied to the history and to
+/// each actor that is still in an earlier round.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -144,8 +144,8 @@ impl Guide {
         Ok(())
     }
 
-    /// Runs the exact search along the recorded paths. Returns a real example or counterexample of
-    /// `property`, or else a description of where the search got stuck.
+    /// Searches the real model, guided by the distances that `add` recorded. Returns an example or
+    /// counterexample of `property`, or else a description of where the search got stuck.
     pub fn follow(
         &self,
         worker: &mut Worker,

@@ -1,5 +1,5 @@
-//! Groups local states and histories by *key*. A key is the part of a value that later rounds
-//! (terms or ballots) can observe. The user defines it in `RoundHints`.
+//! Groups local states and histories by *key*: the part that can affect later rounds (terms or
+//! ballots). The user defines the keys in `RoundHints`.
 
 use std::sync::Arc;
 

@@ -1,16 +1,16 @@
-//! Checks safety one round at a time (Elrad and Francez, 1982). `docs/evidence/reductions.md` has
-//! the proof.
+//! Checks safety one *round* (term or ballot) at a time (Elrad and Francez, 1982).
+//! `docs/evidence/reductions.md` has the proof. The user defines the *key* of a local state or a
+//! history: the part that later rounds can observe.
 //!
 //! * **Claim:** the search over-approximates the reachable combinations of local states and
 //!   histories. It therefore reports an example or a counterexample only once a real run confirms
 //!   it.
-//! * **Conditions:** no step lowers a round, updates of the history commute across rounds, and
-//!   permutations preserve rounds and keys (defined below). The modules `pool`, `recording` and
-//!   `keys` check these conditions, respectively.
+//! * **Conditions:** no step lowers an actor's round (checked in `pool`). History updates from
+//!   different rounds commute (checked in `recording`). Symmetry permutations preserve rounds and
+//!   keys (checked in `keys`).
 //!
-//! The local states and histories from earlier rounds are grouped by a user-defined *key*. A round
-//! begins in an abstract state, called a *start*, which has one group for each actor and one for
-//! the history. The module `start` explores one round from there. Each combination of keys that it
+//! A round begins in an abstract state, called a *start*: one key for each actor and one for the
+//! history. The module `start` explores one round from there. Each combination of keys that it
 //! reaches is a start of the next round. `pass` loops over rounds, and `confirm` finds real runs.
 
 mod confirm;

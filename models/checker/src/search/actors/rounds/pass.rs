@@ -1,5 +1,5 @@
-//! Searches the rounds in order. A round is searched again if a message from a later round enables
-//! a new step in it.
+//! Searches the rounds (terms or ballots) in order. The search returns to an earlier round if a
+//! later round sends a message that enables a new step in the earlier one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -32,8 +32,8 @@ const BATCH: usize = 256;
 /// The number of expansions between two checks of the limits.
 const CHECK_EVERY: usize = 1024;
 
-/// The search gives up after returning to one round this many times. Later rounds would probably
-/// keep sending new messages to that round forever.
+/// The maximum number of times that a round is searched again. Beyond this, the search gives up,
+/// because later rounds would probably keep sending new messages to that round forever.
 const RETURNS_MAX: usize = 64;
 
 pub struct Results {
@@ -260,8 +260,9 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Builds the start states of `round` from the previous round's `ends`, up to symmetry. `ends`
-    /// holds keys (see `keys`). A key expands to all matching earlier local states or histories.
+    /// Builds the start states of `round` from the previous round's end states, up to symmetry. An
+    /// end state has only *keys*: the parts of local states and histories that later rounds can
+    /// observe. Each key is replaced by the set of values from earlier rounds that have that key.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -283,8 +284,8 @@ impl<'a> Pass<'a> {
         }
     }
 
-    /// Searches one round from each of its start states. Returns `Some` if the whole search must
-    /// stop. Results are collected in order, so they do not depend on the number of threads.
+    /// Searches `layer.round` from each start state. Returns `Some` if the whole search must stop.
+    /// Results are merged in start-state order, so they do not depend on the number of threads.
     fn search_round(
         &mut self,
         workers: &mut [Worker],
@@ -338,8 +339,8 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Searches from each start state in `batch`, in parallel. A search stops at a suspected
-    /// violation and cancels the batch's later searches, because a bug can make a round huge.
+    /// Runs one search per start state in `batch`, in parallel. A suspected violation stops its own
+    /// search and those later in the batch, because a bug can give a round very many states.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -415,7 +416,7 @@ impl<'a> Pass<'a> {
     }
 
     /// Looks for a real run that confirms a suspected example or counterexample of `property`. To
-    /// limit the cost, it looks only on calls 1, 2, 4, 8, ..., counted per property and round.
+    /// limit the cost, only the property's 1st, 2nd, 4th, 8th, ... suspect in a round is tried.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

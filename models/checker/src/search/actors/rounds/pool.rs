@@ -1,5 +1,5 @@
-//! Collects the local states and messages from all rounds (terms or ballots) searched so far. The
-//! collection is closed under symmetry.
+//! A `Pool` holds the local states and messages found so far in all rounds (terms or ballots). It
+//! also holds their copies under every permutation of symmetric actors.
 
 use std::collections::BTreeSet;
 
@@ -32,8 +32,8 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// Maps each local state and each history to the earliest round that reached it, or to `None`
-    /// if it is initial. The array is indexed by [`Part`].
+    /// One map for local states and one for histories, indexed by [`Part`]. Each maps an id to the
+    /// lowest round that reached it. An id from the initial state maps to `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
     /// One local state per symmetry orbit. The flag is set once [`Self::close`] has expanded it.
     orbits: Vec<(Id, bool)>,
@@ -100,11 +100,11 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Finds the rounds that still need a search, by applying each input to each local state. A
-    /// pair that an earlier call tried is retried only if another round has since sent its message.
+    /// Returns the rounds, other than `searched`, in which a new step has become possible. Returns
+    /// `None` if a resource limit was reached.
     ///
-    /// Returns the rounds that gained a step, except `searched`. Returns `None` if a resource limit
-    /// was reached.
+    /// Applies every input to each local state that is new since the previous call. An older state
+    /// receives only the messages that have since been sent in an additional round.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

@@ -1,13 +1,13 @@
-//! Checks that sorting a run's steps by round does not change Stateright's history variable.
+//! Checks that sorting a run's steps by round (term or ballot) preserves Stateright's `history`.
 //!
-//! A *record* is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it changes no
-//! history that the search has reached. The search assumes that a record is inert if it leaves the
-//! initial history unchanged, and repeats the round if that proves wrong.
+//! A `Record` is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it is a no-op on
+//! every history reached so far. The search guesses that a no-op on the initial history is inert.
+//! If a guess proves wrong, the round is searched again.
 //!
-//! Suppose that a sorted run `A B` is extended by a step `e`, which belongs between `A` and `B`.
-//! The search reaches the histories of both `A B` and `A e B`. It therefore suffices that `e`
-//! commutes with each step `f` of `B`. This is needed only at the histories `h` for which the
-//! search has reached `f(h)`, `e(h)` and `f(e(h))`.
+//! Let `A B` be a sorted run, and let `e` be a step such that `A B e` sorts to `A e B`. These two
+//! runs have the same history if `e` commutes with each step `f` of `B`. The search reaches the
+//! histories of all sorted runs, including `A B` and `A e B`. It therefore suffices to check
+//! `e(f(h)) == f(e(h))` where the search has reached the histories `f(h)`, `e(h)` and `f(e(h))`.
 
 use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
@@ -90,8 +90,7 @@ impl Recorder {
         own
     }
 
-    /// Merges another thread's recorder into this one, and notes that `effects` occurred in
-    /// `round`.
+    /// Merges in another thread's `is_inert` flags, and notes that `effects` occurred in `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_inert.extend(other.is_inert);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
@@ -114,8 +113,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// Whether `check_commutation` would fit into memory. If the search has hit a limit
-    /// (`has_stopped`), the check must also finish within a few seconds.
+    /// True if `check_commutation` would fit into memory. If the search ended early
+    /// (`has_stopped`), the result is true only if the check would also take at most a few seconds.
     pub fn is_affordable(
         &self,
         histories: usize,

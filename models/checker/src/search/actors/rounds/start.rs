@@ -64,9 +64,9 @@ impl StartSearch {
 
     /// Fails if the most recently generated successor is outside the model's state-space boundary.
     ///
-    /// This search cannot prune at the boundary: it reorders steps by round, and the reordered run
-    /// may leave the boundary although the real run stays inside. Not pruning is sound, but may not
-    /// terminate. The caller therefore tests a sample of the states, and gives up on a failure.
+    /// Skipping such states would be unsound: this search reorders steps by round, and a reordered
+    /// run may leave the boundary although the real run stays inside. Exploring them is sound, but
+    /// may not terminate. So the caller samples states, and abandons the search if one is outside.
     fn check_boundary(
         &self,
         steps: &mut RoundSteps<'_>,

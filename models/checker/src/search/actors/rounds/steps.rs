@@ -15,9 +15,9 @@ use crate::search::actors::ids::{Cache, Input, Part};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
-/// The steps of one round. Until an actor enters the round, it is represented by a set of local
-/// states, and can step from any of those states. A message from another round can always be
-/// delivered.
+/// The steps of one protocol round, such as a ballot. An actor that has not yet entered the round
+/// has a set of possible states, and can step from each of them. Messages from other rounds are
+/// always available for delivery.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,

@@ -23,8 +23,8 @@ impl Worker {
         inputs
     }
 
-    /// Returns a step's outcome, and the actor's term or ballot afterwards. Returns `None` if
-    /// `ModelCheck::postpone` or `ModelCheck::bound` disables the step.
+    /// Returns a step's outcome and the actor's resulting `Round` (term or ballot). Returns `None`
+    /// if the model takes no step, or if `ModelCheck::postpone` or `ModelCheck::bound` disables it.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

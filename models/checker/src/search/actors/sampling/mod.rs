@@ -1,8 +1,8 @@
 //! Samples runs in which messages take time.
 //!
-//! With delays, an adversary can split votes forever, and only randomness breaks the tie. The
-//! result is therefore a distribution, as in chapter 9 of Ongaro's thesis. It is evidence, not
-//! proof.
+//! Worst-case delays can split votes forever, so the time to reach a goal has no upper bound.
+//! Sampling measures the distribution of that time, as in chapter 9 of Ongaro's thesis. The result
+//! is evidence, not proof.
 //!
 //! | module | job |
 //! | --- | --- |

@@ -59,8 +59,7 @@ pub struct Course {
 
 pub trait World {
     fn course(&mut self) -> &mut Course;
-    /// Takes the next step if it is due by `until`. Otherwise advances the time and returns
-    /// `false`.
+    /// Takes the next step if it is due by `until`. Otherwise waits until then and returns `false`.
     fn step(&mut self, until: Duration) -> bool;
     fn crash(&mut self, actors: &[Id]);
     fn start_client(&mut self, target: usize);
@@ -138,11 +137,11 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Warms up until the goal of property `all[own]` holds, crashes actors, and times recovery.
+    /// Warms the system up, crashes actors, and measures the time to reach the goal of `all[own]`.
     ///
-    /// If the property has a client, the client starts only at the crash, so that it sends fresh
-    /// requests. The warm-up then uses the goals of the properties that have no client. If no such
-    /// property exists, the client runs from the beginning.
+    /// If that property has a client, the warm-up waits for the goals of the client-free properties
+    /// that are expected to hold. The client starts at the crash, so its requests are fresh. If
+    /// there is no client or no such property, the warm-up runs `all[own]` itself to its goal.
     fn fail_over(
         &self,
         world: &mut dyn World,
@@ -195,11 +194,11 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until the goals are stable. They must hold for `horizon / 10`, and for at least the
-    /// longest timer duration seen so far.
+    /// Runs until all `goals` have held continuously for the longest timer duration seen so far.
+    /// That duration is clamped to between `horizon / 10` and `horizon`.
     ///
-    /// Returns the time until the goals became true for the last time. With `has_trigger`, returns
-    /// the longest time from a trigger to its goal instead.
+    /// Returns the time from this call to the moment when the goals last became true. If
+    /// `has_trigger` is set, the result is the longest time from a trigger to its goal.
     fn settle(
         &self,
         world: &mut dyn World,

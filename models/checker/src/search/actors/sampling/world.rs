@@ -56,8 +56,8 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The current state. It is never marked as stabilised, because that would disable some safety
-    /// properties. Messages live in `queue`, and are copied into the state only when needed.
+    /// The current state. It is never marked as stabilised, because some safety properties skip
+    /// stabilised states. Messages live in `queue`, and `fill_network` copies them here on demand.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,

@@ -20,15 +20,14 @@ pub const IN_FLIGHT_MAX: usize = 256;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// A configuration is a slice of ids. The id at this position is an index into
-/// `Configurations::downs`. It replaces `LAST_DELIVERED`, which this search does not need.
+/// The position, in a configuration's slice of ids, that holds an index into
+/// `Configurations::downs`. This search does not need `LAST_DELIVERED`, so it reuses that position.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
 
-/// The id of a *configuration*: the local states, the history, and the actors that stay down. If
-/// safety is not checked, the history is always the initial one, and the local state of a down
-/// actor is `NONE`.
+/// The id of an interned configuration. A liveness search stores each configuration with the
+/// initial history, and with `NONE` as the local state of each crashed actor.
 pub type Configuration = u32;
 
 /// The safety properties that are checked after stabilisation.
@@ -55,8 +54,8 @@ pub struct Step {
 /// An envelope's sender, receiver and sort key.
 #[derive(Clone, Copy, Default)]
 pub struct Route {
-    /// The envelope's position in order of discovery, from 1. The search sorts envelopes by `rank`,
-    /// because their ids depend on thread timing.
+    /// The sort key, which numbers envelopes from 1 in order of discovery. Envelope ids are
+    /// unsuitable for sorting, because they depend on thread timing.
     pub rank: u32,
     pub sender: u32,
     pub receiver: u32,
@@ -78,8 +77,8 @@ pub struct Configurations {
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// Maps `(actor, class)` to the local state that represents the class while the actor is down.
-    /// Two local states are in the same class if no property can tell them apart.
+    /// Maps `(actor, class)` to the one local state that is stored for the actor if it has crashed.
+    /// A class is a set of local states that no property can tell apart.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
@@ -156,10 +155,9 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// Returns the undecided state properties that the configuration `words` violates.
-    ///
-    /// The check is incremental, so the predecessor `before` must not violate any of them. Pass an
-    /// empty `before` if there is no predecessor.
+    /// Returns the undecided state properties for which the configuration `words` is an example or
+    /// a counterexample. The check is incremental, so the result must have been empty for the
+    /// predecessor, `before`. Pass an empty slice if there is no predecessor.
     #[inline]
     pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -234,8 +232,8 @@ impl Configurations {
         number
     }
 
-    /// Interns a configuration. `tuple` supplies the history and the local states, and
-    /// `downs[down]` the crashed actors. Discards the parts that no property can read.
+    /// Interns a configuration, without the data that no property can read. The history and the
+    /// local states come from `tuple`. The crashed actors come from `downs[down]`.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut words = Tuple::from_slice(tuple);
         words[DOWN] = down as Id;
@@ -296,8 +294,8 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Record the step. A later check verifies that ignored messages stay ignored after the
-        // step. Timeouts are exempt, because they fire only when no message is in flight.
+        // `Spent::check` later verifies that obsolete messages stay obsolete after this step.
+        // Timeouts are exempt, because they fire only when no message is in flight.
         if let Some(spent) = self
             .spent
             .as_mut()

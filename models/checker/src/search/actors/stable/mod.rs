@@ -1,10 +1,10 @@
 //! Searches the part of each run that follows stabilisation. This is the second phase of a check.
 //!
-//! * **Claim:** to decide liveness, it suffices to start with an empty network from each reachable
-//!   *tuple* (local states and history), once for each tolerated set of crashed actors.
-//! * **Condition:** delivering the messages in flight at stabilisation leads to such a tuple. This
-//!   holds if no bound disables a delivery or a random choice, and the network eventually drains.
-//!   Also, the trigger of a leads-to property must stay true until its goal is true.
+//! * **Claim:** to decide liveness, it suffices to search from each reachable *tuple* (local states
+//!   and history) with an empty network, once for each set of actors that may stay crashed.
+//! * **Condition:** messages may be in flight at stabilisation, and delivering them must lead to a
+//!   reachable tuple. This holds if the network drains and no bound disables a delivery or a random
+//!   choice. Also, the trigger of a leads-to property must stay true until its goal is true.
 //! * **Check:** `asynchronous::conditions` checks the deliveries, and `asynchronous::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
@@ -168,8 +168,8 @@ impl Searches {
 
     /// Searches the runs after stabilisation, starting from `tuples` (states without messages).
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
-        // Set when a liveness search finds a violation that ends the check. The safety searches
-        // then stop too, because a livelock could keep them busy forever.
+        // True once a liveness search has found a violation that ends the whole check. The safety
+        // searches then stop too, because a livelock could keep them busy forever.
         let has_livelock = AtomicBool::new(false);
         let visit = |search: &mut Search| {
             let is_abandoned = search.configurations.safety.and(Some(&has_livelock));
@@ -213,8 +213,8 @@ impl Searches {
         }
     }
 
-    /// Checks `properties` on the runs that stabilise in the given state. The actors in `down` stay
-    /// crashed. `open` marks the properties that are already triggered and await their goal.
+    /// Checks `properties` on the runs that stabilise in the state `(tuple, network)`. The actors
+    /// in `down` stay crashed. The mask `open` holds the properties that already await their goal.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -309,8 +309,8 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // Only the first search builds its slowest run to the goal. The sort above
-                // guarantees that no later search has a slower run.
+                // The report needs the run that takes longest to reach the goal. Only the first
+                // search builds one, because the sort above puts the longest wait first.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

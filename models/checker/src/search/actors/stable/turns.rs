@@ -1,5 +1,5 @@
-//! Searches the phase after stabilisation, for timers that fire in turn and have no durations.
-//! Steps follow [`PartialSynchrony`](crate::PartialSynchrony), but omit the `ActorModel`'s history.
+//! Searches the post-stabilisation states of a model whose timers have no durations and fire in
+//! turn. It follows [`PartialSynchrony`](crate::PartialSynchrony), but its states omit the history.
 
 use super::Context;
 use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, Words};

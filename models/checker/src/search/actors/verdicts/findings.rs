@@ -7,12 +7,12 @@ use crate::search::subsumption::Number;
 pub const GROWS: &str = "After stabilisation, this run keeps reaching new states. If it ends, a \
                          higher --memory follows it further:";
 
-/// A delay and the step that follows it, in a run that has stabilised. Only two kinds of step have
-/// a delay: a client request, and the expiry of a timer that has a duration.
+/// `(delay, step)`: a step after stabilisation, and the time that passes before it. The delay is
+/// `Some` only for a client request or for the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// Where a run stabilises: `(last asynchronous state, choice)`. The choice indexes the possible
-/// sets of permanently crashed actors. With `--search full`, it indexes the state's actions.
+/// `(state, index)`: the last state before a run stabilises, and how it stabilises. `index` selects
+/// the set of actors that stay down (subsumption search), or an action of `state` (full search).
 pub type Origin = (Number, usize);
 
 /// A run as a list of interned events, which `replay` turns into a run of the model.
@@ -51,8 +51,8 @@ pub enum Finding<R> {
     Unknown,
     /// A run that is an example or a counterexample.
     Witness(R),
-    /// No example or counterexample was found. For a liveness property, the field is the longest
-    /// wait for the goal, or `None` if no run had to wait.
+    /// The search found neither an example nor a counterexample. For a liveness property, the field
+    /// is the worst-case wait for the goal. It is `None` if no run had to wait.
     Absent(Option<Within<R>>),
     /// The property is undecided, because a reduction's soundness condition fails.
     Refused(String),

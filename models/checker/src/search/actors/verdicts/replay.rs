@@ -119,8 +119,8 @@ fn follow<A: CheckableActor, C, H: History>(
                 None => take(model, run, PhasedAction::Actors(action))?,
             }
         }
-        // The timed search discards obsolete (`spent`) messages, but the model still has them in
-        // flight. Deliver them here, which affects no actor.
+        // The search discarded obsolete (`spent`) messages, so `moves` never delivers them. Deliver
+        // them here to remove them from the model's network. Their receivers ignore them.
         while let Some(Envelope { src, dst, msg }) = spent(model, run.last()) {
             take(
                 model,
@@ -140,15 +140,15 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // Repeat the cycle until a lap ends where it began, at most three times. The first lap may
-    // change fields that the search ignores, such as the network's kind or whether another leads-to
-    // property is waiting for its goal.
+    // Replay the cycle up to three times, until an iteration ends in the state where it began. The
+    // first iteration may change data that the search ignores: for example, the `Network` variant,
+    // or the status of another leads-to property.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // A cycle of one timeout is a self-loop, which the fairness check treats as stuttering. If
-        // another timeout is enabled, the run would look unfair. Split the loop with a one-tick
-        // wait.
+        // A cycle that consists of one timeout is a self-loop. The fairness check treats it as
+        // stuttering, which is unfair if another timeout is enabled. So turn the first tick of the
+        // delay into a separate `Wait` step.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };

@@ -18,10 +18,9 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
     numbers.map(|number| kept.state(number))
 }
 
-/// Looks for a delivery or a flush that can trigger itself again through a chain of messages. Such
-/// a cycle could keep the network from draining after stabilisation.
-///
-/// Cycles among obsolete messages are left to `check_forgetting`.
+/// Looks for a delivery or disk flush that can cause itself again through a chain of messages. Such
+/// a cycle could keep the network from draining after stabilisation. A separate check,
+/// `check_forgetting`, covers the messages that the search discards as obsolete.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -88,8 +87,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Scans the steps up to the first timeout after stabilisation. Records which leads-to goals are
-/// ever pending, and whether a trigger becomes false while its goal is still pending.
+/// Scans all steps before stabilisation, and the deliveries and flushes right after it. For each
+/// "P leads to Q", records whether `P && !Q` ever holds, and whether `!P && !Q` can come next.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -102,8 +101,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut judge);
         seen.step(before.0, after.0);
-        // `.1` is true if permuting the state's processes changes the value of a liveness
-        // condition. Each permuted copy of the step must then be recorded separately.
+        // `.1` is the result of `tell_apart`: true if permuting the processes changes the value of
+        // a trigger or a goal. Each permuted copy of the step must then be recorded separately.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -115,8 +114,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // If a crash cannot affect other processes, the search does not store the resulting state in
-    // `kept`. Rebuild those states by crashing each allowed set of processes.
+    // `kept` omits the state after a crash if that crash cannot affect other processes. Rebuild the
+    // omitted states by crashing each set of processes that may be down together.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

@@ -40,16 +40,15 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and the goals that were unmet on the way to it. [`Goals::joined`] combines
-/// the masks along one path. The masks of different paths are combined with OR.
+/// A quiescent state, and a mask of the liveness goals that are unmet on some path to it.
+/// [`Goals::joined`] defines when a goal is unmet on a path.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
     /// All processes run. The field holds the goals and triggers that were true one step earlier.
     Whole(Marks),
-    /// Only some processes run: see [`Deliveries::ends_by_parts`]. The processes in the set are
-    /// assumed to reply without changing state.
+    /// Only some processes run. The field is the set `unchanging` of [`Deliveries::ends_by_parts`].
     Part(ProcessSet),
 }
 
@@ -71,8 +70,8 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. A property can have several goal bits, which a
-    /// permutation of the processes may reorder. Under symmetry, `due` therefore ORs them into one.
+    /// Whether the search uses symmetry reduction. If so, `due()` merges the goals of each property
+    /// into one bit, because permuting the processes may reorder those goals.
     pub is_symmetric: bool,
     /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
@@ -86,8 +85,7 @@ pub struct Deliveries<'a> {
     ends: HashMap<Key, Id>,
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
-    /// The current depth-first path since the last timeout: each state's hash, with the action that
-    /// led to it.
+    /// The depth-first stack. Each entry is a state's hash and the action that led to that state.
     way: Vec<(Key, Action)>,
     spare: Vec<Vec<Action>>,
     /// The number of states visited since the last call of the [`Limit`].
@@ -142,11 +140,11 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// Drains the network from `next` in every order, and returns the resulting quiescent states.
-    /// They are sorted by content hash, so the order is deterministic.
+    /// Returns the quiescent states that `next` can reach by deliveries and disk flushes. They are
+    /// sorted by content hash, so the order is deterministic.
     ///
-    /// `action` led to `next` from a quiescent state. `marks` gives the goals and triggers that
-    /// held in that earlier state.
+    /// `next` is the result of taking `action` in a quiescent state. `marks` holds the liveness
+    /// goals and leads-to triggers that were true before `action`.
     pub fn ends(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -157,8 +155,8 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // `ends_by_parts` skips some intermediate states. That is sound if every goal is
-        // "eventually always" (implied by `blanks.is_some()`) and is already false.
+        // `ends_by_parts` skips intermediate states. That is sound if all goals are "eventually
+        // always" (`blanks` is set only then), and all are false just before or after `action`.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -184,15 +182,15 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. Only the processes in the set
-    /// `inside` are interleaved, so the cached result is independent of the other processes.
+    /// Finds the quiescent states with a partial-order reduction. The search interleaves only a set
+    /// of processes, `inside`, so its cached result is independent of the other processes.
     ///
-    /// An outside process receives its messages last, in one fixed order. This needs two
-    /// conditions, and a process that violates one moves to `inside`. First, the process sends
-    /// nothing. Second, its messages are all identical, or none of them changes its state.
+    /// Every other process receives its messages last, in one fixed order. It joins `inside` if it
+    /// sends a message, buffers a write or affects the client. It also joins if it receives two
+    /// different messages and one of them changes its state.
     ///
-    /// The subset `unchanging` holds the processes that reply without changing state. They receive
-    /// each message immediately. This loses no order, because their replies can still be delayed.
+    /// `unchanging` holds the `inside` processes that reply without changing state. They receive
+    /// each message immediately. This is sound because their replies can still be delayed.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -235,9 +233,8 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    // An earlier copy of this message has already changed the receiver. Check the
-                    // invariants here, because nothing else visits the state between the two
-                    // deliveries.
+                    // If a duplicate changes the receiver again, check the invariants first. No
+                    // other code visits the state between the two deliveries.
                     if changes && receiver != parts(state).0[to.index()] {
                         self.check(&whole, None);
                     }
@@ -252,10 +249,10 @@ impl<'a> Deliveries<'a> {
     }
 
     /// Runs only the `inside` processes until they are quiescent. Messages to other processes stay
-    /// in flight. Returns `(list, None)`, where `list` holds the resulting states.
-    ///
-    /// Returns `(0, Some(p))` if process `p` changes although it is in `unchanging`. Returns `None`
-    /// on any `Trouble`.
+    /// in flight. Returns one of:
+    /// * `Some((list, None))`, where `list` is the id of the list of resulting states;
+    /// * `Some((0, Some(p)))` if `p` is in `unchanging` but changes state or affects the client;
+    /// * `None` if the deliveries never end or the search hits a resource limit.
     fn search_part(
         &mut self,
         context @ (system, _): Context<'_>,

@@ -11,8 +11,7 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, News};
 
-/// `Goals::tell_apart` tries every permutation if there are at most this many. Otherwise it tries
-/// only swaps of two processes.
+/// If the symmetry group is larger than this, `Goals::tell_apart` only swaps pairs of processes.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
@@ -62,12 +61,12 @@ pub struct Goals<'a> {
     /// The trigger of each entry of `goals`. If a goal has no trigger, its entry here is ignored.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of the *eventually always* properties. A cycle violates them if the goal is false
-    /// in even one state. It violates other properties only if the goal is unmet throughout.
+    /// The bits of the *eventually always* properties. Unlike other liveness properties, they are
+    /// violated by a cycle even if the goal is false in only one of its states.
     pub lasting: Mask,
-    /// The placeholders that `forget` writes into a state. The first list has an application state
-    /// for each `Stage` of the `NewWork` client. The second has a crashed state for each process.
-    /// `None` if a goal or a retried request may depend on the real values.
+    /// The placeholders that `forget` writes: an application state for each `Stage` of the
+    /// `NewWork` client, and a crashed state for each process. `None` if the real values may
+    /// matter, because a goal may read them or because the application retries requests.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -139,8 +138,8 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// True if permuting the processes of `state` changes which goals or triggers hold. Compares
-    /// only the number of set bits per property, because a permutation may reorder those bits.
+    /// True if a property is found to be asymmetric: permuting the processes of `state` changes how
+    /// many of its goals or triggers hold. Only counts matter, because permuting may reorder goals.
     pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -172,15 +171,15 @@ impl<'a> Goals<'a> {
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the unmet goals of two consecutive segments of a run. Takes the union for
-    /// *eventually always* goals (`lasting`), and the intersection for all other goals.
+    /// Combines the unmet goals of two consecutive segments of a run. An *eventually always* goal
+    /// (`lasting`) need only be unmet in one segment. Every other goal must be unmet in both.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
     }
 
-    /// Whether `outputs` can advance the client that appears after stabilisation (`NewWork`).
-    /// Always `false` if that client has not started in `state`.
+    /// True if the `NewWork` client, which submits requests after stabilisation, has started in
+    /// `state` and would react to `outputs` at some stage. Always false if `blanks` is `None`.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
@@ -190,8 +189,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Resets the application's state, the fault counts and the states of crashed processes, so
-    /// that more states are equal. Does nothing if a goal or a retried request may read this data.
+    /// Resets the application's state, the fault counts and the states of crashed processes, to
+    /// shrink the state space. Does nothing if this data may matter (`blanks` is `None`).
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -24,12 +24,11 @@ const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// The quiescent state, or `None` for an auxiliary vertex in the middle of an edge. Such a
-    /// vertex records the edge's unmet liveness goals (`due`) if the endpoints do not imply them.
+    /// The quiescent state, or `None` for an auxiliary vertex that splits an edge. An edge is split
+    /// if its unmet liveness goals cannot be derived from its endpoints. `due` then stores them.
     place: Option<Place>,
     due: Mask,
-    /// The quiescent state from which this vertex was first reached. `depth` is the length of the
-    /// chain of parents.
+    /// The vertex from which the search first reached this one.
     parent: Option<Node>,
     depth: u16,
     edges: Range<usize>,
@@ -107,8 +106,8 @@ impl Graph {
         })
     }
 
-    /// Expands all reachable nodes, but stops if `limit(total, visits)` returns `Some`. `total`
-    /// counts all quiescent states. `visits` counts non-quiescent states since the previous call.
+    /// Expands all reachable nodes, but stops if `limit` returns `Some`. `limit` receives the total
+    /// number of quiescent states, and the number of other states visited since its last call.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

@@ -1,26 +1,26 @@
 //! Checks liveness under [partial synchrony](crate::ids::settling).
 //!
-//! The system may stabilise in any state that the safety search stored. From there, it moves
-//! between quiescent states by *exchanges*. An exchange is a timeout or a request, followed by all
-//! the deliveries and flushes that it causes.
+//! The system may stabilise in every state that the safety search stored. From there, it moves
+//! between quiescent states. Each move, called an *exchange*, is a timeout or a request, followed
+//! by all the deliveries and disk flushes that it causes.
 //!
 //! | module | job |
 //! | --- | --- |
 //! | `goals` | evaluates the properties |
 //! | `runner`, `deliveries`, `turns` | find start states, and exchanges between quiescent states |
 //! | `graph` | collects the states and exchanges, on all threads, for [`SynchronousSearch`] |
-//! | `conditions` | checks the steps before the first timeout |
+//! | `conditions` | checks the steps between stabilisation and the first timeout |
 //! | `replay` | turns a finding into a run |
 //!
-//! The search also evaluates [`Invariants`] in the states that it visits. It must run after the
-//! soundness checks of the reductions, because it adds to the transition cache that they read.
+//! The search also evaluates [`Invariants`] in the states that it visits. It adds steps to the
+//! transition cache. The reductions' soundness checks read that cache, so they must run first.
 //!
-//! If all goals read only the running processes, the search ignores the application's history and
-//! the processes that stay down. It then runs only the processes that send or receive messages.
+//! If all goals read only the running processes, the search can ignore the application's history
+//! and the crashed processes. An exchange can then be computed from its participants alone.
 //!
-//! With symmetry, the search begins on canonical states. That graph over-approximates the runs of
-//! the system, so a violation in it may be spurious. At the first violation or other problem, the
-//! search therefore continues without symmetry.
+//! The search begins with symmetry reduction, if possible. The reduced graph over-approximates the
+//! runs of the system, so a violation in it may be spurious. The search therefore turns symmetry
+//! off once it finds a violation, an asymmetry, or a run that seems endless.
 
 use std::collections::BTreeMap;
 
@@ -93,16 +93,16 @@ pub struct Liveness<'a> {
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
     findings: Vec<Option<Finding>>,
-    /// The invariants violated after stabilisation. Maps each index to a counterexample, or to
-    /// `None` if the replay failed.
+    /// The invariants violated after stabilisation, by property index. Each value is the
+    /// counterexample, or `None` if the counterexample could not be replayed.
     pub violations: BTreeMap<usize, Option<IdRun>>,
     /// The indexes of the invariants that were checked after stabilisation. Empty unless the search
     /// ran to completion.
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry. The sets of processes that may stay down
-/// (`tolerated`) must be closed under permutation, and elections must follow `Campaigns::InTurn`.
+/// Whether the liveness search can use symmetry. Processes must take turns to start elections, and
+/// every permutation must map each `tolerated` set of crashed processes to a `tolerated` set.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -149,8 +149,8 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Yields `(index, is_bug)` for each of `findings()`, and then for each violated invariant.
-    /// `is_bug` is true if a replayed run confirms a violation.
+    /// Yields `(property index, is_bug)` for each liveness property that has a result, and then for
+    /// each violated invariant. `is_bug` is true if a replayed run confirms a violation.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
@@ -169,15 +169,15 @@ impl<'a> Liveness<'a> {
         self.graph.states()
     }
 
-    /// Whether the search may skip some interleavings of deliveries. If so, invariants on pairs of
-    /// processes are fully checked only in quiescent states.
+    /// True if invariants on pairs of processes are fully checked only in quiescent states, because
+    /// the search may skip some interleavings of deliveries.
     pub fn skips_pairs(&self) -> bool {
         self.goals.blanks.is_some()
     }
 
-    /// Checks liveness from the states added to `kept` since the last call. Stops early and returns
-    /// `Some` if `limit` does, or if `is_enough` is true for an item of [`Self::found`]. Ignores
-    /// invariant `i` if `witnesses[i]` is set, because it already fails before stabilisation.
+    /// Checks liveness from the states added to `kept` since the last call. Stops early with `Some`
+    /// if `limit` returns `Some` or if `is_enough` accepts an item of [`Self::found`]. Ignores the
+    /// invariants that are `Some` in `witnesses`, because they already fail before stabilisation.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -328,8 +328,8 @@ impl<'a> Liveness<'a> {
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // The invariants count as checked only if the search ran to completion. An undecided
-        // liveness property shows that it did, because `advance` stops once all are decided.
+        // The invariants count as checked only if `advance` covered every state. That is certain
+        // only if a liveness property is undecided, because `advance` stops once all are decided.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -361,8 +361,8 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Returns an explanation if deliveries could go on forever after stabilisation. False alarms
-    /// are possible, because the transition cache may also hold steps from another search.
+    /// Returns an explanation if deliveries could go on forever after stabilisation. The check
+    /// reads cached steps, which may come from another search, so false alarms are possible.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

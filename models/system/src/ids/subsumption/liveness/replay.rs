@@ -14,8 +14,8 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle. One pass may not return to the same state,
-/// because the search ignored the history of requests and outputs, which may still change.
+/// The maximum number of times to replay a cycle. The search ignores the history of requests and
+/// outputs, so several passes may be needed before the full state repeats.
 const TURNS_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
@@ -30,8 +30,8 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run to `target`, a state just after stabilisation. The search derived
-    /// `target` from the state with id `number` in `kept`.
+    /// Builds a short run that ends by stabilising in `target`. `kept` holds the safety search's
+    /// states, and `number` identifies the one from which `target` was derived.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -113,8 +113,8 @@ impl<'a> Replay<'a> {
     }
 
     /// Appends one timeout or request, then the deliveries and disk flushes that lead to `target`.
-    /// The first action must be in the fairness class `wanted`, if given. `bit` selects a liveness
-    /// goal, and paths that leave this goal unmet are preferred.
+    /// If `wanted` is `Some`, the first action must be in that fairness class. Prefers a path that
+    /// leaves a liveness goal unmet. `bit` is the mask of that goal.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -175,8 +175,8 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Replays `trace`, and returns `None` if that fails. The inner option is the number of steps
-    /// before the cycle, if the trace has one.
+    /// Replays `trace`. Returns `Some(Some(n))` if a cycle begins after `n` steps, `Some(None)` if
+    /// the trace has no cycle, and `None` if the replay fails.
     pub fn follow(&mut self, graph: &Graph, trace: &Trace, bit: Mask) -> Option<Option<usize>> {
         let (mut stem, mut cycle, mut class) = (Vec::new(), Vec::new(), None);
         let begins = trace.cycle.unwrap_or(usize::MAX);
@@ -213,8 +213,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes the enabled steps that change only data that the search ignores (see `Goals::forget`).
-    /// The replayed cycle would be unfair without them.
+    /// Takes each enabled step whose whole effect `Goals::forget` would erase. The search cannot
+    /// see such steps, but the replayed cycle would be unfair without them.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -229,8 +229,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `turn` repeatedly, until it ends in a state where this or an earlier call began.
-    /// Returns the number of steps before the resulting cycle.
+    /// Calls `turn` until the run forms a cycle. Returns the number of steps before the cycle.
     fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
         for _ in 0..TURNS_MAX {
@@ -246,8 +245,8 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Repeats `cycle`, and makes it fair by adding starved deliveries and disk flushes. Returns
-    /// the number of steps before the cycle, or `None` if the added actions break the cycle.
+    /// Repeats `cycle`. For fairness, each pass ends with the actions that stayed enabled but were
+    /// not taken. Returns the number of steps before the resulting cycle, or `None` if none forms.
     pub fn repeat_fairly(&mut self, cycle: &[Action]) -> Option<usize> {
         self.repeat(|replay| {
             let mut waiting = replay.system.enabled(replay.last());

@@ -29,8 +29,7 @@ pub struct Exchange {
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// Whether reports count this edge as a timeout. Every edge counts, except a request from the
-    /// `NewWork` client.
+    /// False only for a request from the `NewWork` client. Reports count other edges as timeouts.
     pub is_timeout: bool,
 }
 
@@ -67,8 +66,8 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
     (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
 }
 
-/// Applies [`stabilisation`] to `state`. Returns `None` if a running process has unflushed writes.
-/// That loses no run, because the search also reaches the state in which they are flushed.
+/// Applies [`stabilisation`] to `state`. Returns `None` if a process outside `down` has crashed or
+/// has unflushed writes. No run is missed, because the search also reaches the flushed state.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -98,8 +97,8 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// Creates a runner. If `is_symmetric`, it uses symmetry reduction, and a [`Round`] tracks
-    /// which processes have campaigned. Otherwise it explores every permutation of each state.
+    /// With `is_symmetric`, the runner uses symmetry reduction, and a [`Round`] tracks which
+    /// processes have started an election. Otherwise it explores every permutation of each state.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -126,8 +125,8 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// Returns the states in which `tuple` can be just after stabilisation: one for each set of
-    /// processes that may stay down. May omit states that an earlier call returned.
+    /// Stabilises `tuple` (a state without its messages) once for each set of processes that may
+    /// stay down. Returns the resulting states, but may omit those that an earlier call returned.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -218,8 +217,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // Put all election timeouts in one fairness class, because a `Round` of elections
-                // may end before every process has campaigned.
+                // Put all election timeouts in one fairness class. Processes take turns to start
+                // elections, but a `Round` of turns may skip a process.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

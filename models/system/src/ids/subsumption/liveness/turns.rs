@@ -10,14 +10,14 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Round {
     campaigned: ProcessSet,
-    /// The processes that were unable to campaign at some point in this round. The round may end
-    /// without them, because their turn may have been skipped.
+    /// The processes that could not campaign at some point in this round. Their turn may have been
+    /// skipped then, so the round can end before they campaign.
     excused: ProcessSet,
 }
 
 impl Round {
-    /// Lists the possible `Round`s after `process` campaigns. This round may continue, or a new one
-    /// may begin. Empty if `process` must wait. `able` holds the processes that can campaign now.
+    /// Lists the possible values of `self` after `process` campaigns, in this round or a new one.
+    /// Returns none if it is not `process`'s turn. `able` holds the processes that can campaign.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();

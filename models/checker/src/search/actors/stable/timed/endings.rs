@@ -6,13 +6,13 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// A report truncates an infinite run without a cycle after `SHOWN_SEGMENTS` timeouts. It truncates
-/// an endless chain of deliveries after `SHOWN_STEPS` steps.
+/// If a run keeps reaching new states, a report shows only `SHOWN_SEGMENTS` timeouts. If it does so
+/// by deliveries alone, the report shows only `SHOWN_STEPS` of those deliveries.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// A path's `novelty` grows by 1 per new state up to this limit (see `Walker::grown`). Index 0 is
-/// for liveness. Index 1, for safety, is lower because the history may keep growing.
+/// Up to this limit, each new state adds only 1 to a path's size (`novelty`). The limits are for
+/// `[liveness, safety]`. The safety limit is lower, because the model's history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
 /// Once `novelty` exceeds `COUNTED_MAX`, each new state adds its size plus this many bytes.
 const OVERHEAD: usize = 256;
@@ -25,8 +25,8 @@ pub type Steps = (Vec<TimedEvent>, Option<usize>);
 /// Why the search ended early for a property.
 #[derive(Clone)]
 pub enum Ending {
-    /// A run violates the liveness property or its deadline. The run is `None` if no valid
-    /// timestamps were found for its steps.
+    /// A run violates the liveness property or its deadline. Holds `None` if the checker could not
+    /// assign consistent times to the run's steps.
     Violated(Option<Steps>),
     /// A run keeps reaching new states.
     Grows(Steps),
@@ -81,9 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Adds the state at `node` to `novelty`, a measure of the number and size of the new states on
-    /// the current path. Fails if `novelty` suggests an infinite state space. A state that is new
-    /// only in its clock zone does not count, because the set of zones is finite.
+    /// Adds the state at `node` to `novelty`, the estimated size of the new states on the current
+    /// path. Fails if that size suggests an infinite state space. Callers skip a state if only its
+    /// clock zone is new, because there are finitely many zones.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

@@ -9,12 +9,12 @@
 //! * **Condition:** the other actors cannot send this actor a message that overtakes those steps.
 //!   On an ordered link, a new message queues behind the current one, so an actor with a single
 //!   sender meets the condition.
-//! * **Check:** `Exchanges::merge` inspects the links used by all runs after the actor's first
-//!   step. Those runs include every run of the other actors alone.
+//! * **Check:** `Exchanges::merge` looks for such a message in every run that follows this actor's
+//!   first step. Those runs cover everything that the other actors can do without this actor.
 //!
-//! The reduction skips intermediate states. It therefore applies only to an eventually-always
-//! property, and only once its goal has been false in this exchange: later intermediate states then
-//! cannot affect the verdict. It never applies to leads-to properties or invariants.
+//! The reduction skips intermediate states, so it never applies to leads-to properties or
+//! invariants. For an eventually-always property, it applies once the goal has been false in this
+//! exchange, because later intermediate states then cannot affect the verdict.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -37,9 +37,9 @@ use crate::search::synchronous::{Mask, each};
 /// The id of a stored state. A search stores only its first state and its final, quiescent states.
 pub type State = u32;
 
-/// A state is encoded as a list of integers (`words`). The local states, history and crashed actors
-/// come first. These offsets locate the rest: the liveness monitor, the timers started so far (as a
-/// list id), and the envelopes. Envelopes sort by link if links are ordered, else by `Route::rank`.
+/// A state is encoded as integers (`words`): first the local states, history and crashed actors,
+/// then three parts at these offsets. `WATCH` is the liveness property's status. `SET` identifies
+/// the list of timers set so far. `NETWORK` begins the envelopes, in `Exchanges::sort` order.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -54,8 +54,8 @@ pub const CLIENT: Id = NONE;
 pub enum Unfinished {
     /// Time or memory ran out, the user interrupted, or a timer has an unsupported duration.
     Limit,
-    /// The network never drains on this run. The index is the first step of the run's cycle, or
-    /// `None` if the run keeps reaching new states.
+    /// The network never drains on this run. The second field is the index at which the run's cycle
+    /// begins, or `None` if the run keeps reaching new states.
     Endless(Vec<TimedEvent>, Option<usize>),
     /// This run violates the safety properties in the mask.
     Unsafe(Vec<TimedEvent>, Mask),
@@ -87,8 +87,8 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
 /// The combined result of all runs from one state to quiescence.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which any of the runs sends a message. A safety search leaves this empty,
-    /// because it uses no partial-order reduction.
+    /// The links on which at least one run sends a message. Only the partial-order reduction needs
+    /// them, so a safety search leaves this empty.
     links: Links,
     /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
     ends: u32,
@@ -132,8 +132,7 @@ fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
     all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
 }
 
-/// Appends the enabled events, starting with those that probably form a persistent set. The
-/// partial-order reduction can then skip the rest.
+/// Appends the enabled events, in an order that helps the partial-order reduction.
 #[inline]
 fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
     let (first, network) = (events.len(), &words[all.width + NETWORK..]);
@@ -163,8 +162,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
         }
     }
     if events.len() > first + 1 && may_reduce(all, words) {
-        // Count the events from and to each actor, in 4 bits per actor. An overflow is harmless,
-        // because the counts only guide the order of the search.
+        // Count how many of the events each actor sent and receives, in 4-bit counters. An overflow
+        // is harmless, because the counts only guide the order of the search.
         let shift = |actor: usize| actor % 16 * 4;
         let sender = |it: &Event| {
             if let Input::Deliver(id) = it.1 {
@@ -211,8 +210,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Returns the liveness monitor's next state, given its old state (`before`) and the new
-    /// `configuration`. Adds the property to `self.due` if its goal is required but false.
+    /// Returns a liveness property's status after a step to `configuration`, given its status
+    /// `before`. Adds the property to `self.due` if the property is now waiting for its goal.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -252,8 +251,8 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the encoded state `words`. Returns the links on which messages were sent,
-    /// and the step properties violated for the first time. Client requests bypass the network.
+    /// Applies `event` to the encoded state `words`. Returns the links on which it sends, and the
+    /// newly violated step properties. A client request can be delivered without being in flight.
     #[inline]
     fn step(
         &mut self,
@@ -468,8 +467,8 @@ impl Exchanges {
 
     /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `unused` holds the undelivered requests. `needed` is the subset that would have had an
-    /// effect in every state so far. The rest are optional: they may have arrived and been ignored.
+    /// `unused` holds the undelivered requests, and `needed` holds those that must still be
+    /// delivered. A request leaves `needed` once a state would ignore it: it may have arrived then.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -510,8 +509,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds a path from `from` to `end`, which must be a result of [`Self::ends_after`]. In the
-    /// path, the events in `causes` have a delay of zero, and all other events are untimed.
+    /// Rebuilds a path from `from` to `end`. [`Self::ends_after`] must have found `end` for the
+    /// same `from` and `causes`. The delay is `Some(0)` for each of `causes`, and `None` otherwise.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

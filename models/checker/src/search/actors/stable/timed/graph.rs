@@ -4,10 +4,10 @@
 //!
 //! # Free timers
 //!
-//! A timer is *idle* if firing it and delivering the resulting messages only restarts the timer.
-//! When the network stabilises, a timer may have any time left. This remains true while the timer
-//! stays idle, whatever the other timers do. Such a timer is *free*, and the zone omits it. Five
-//! participants that poll a coordinator would otherwise need a zone for each of their 120 orders.
+//! A timer is *idle* if its timeout and the resulting deliveries have no effect except to restart
+//! it. At stabilisation, a timer's remaining time is arbitrary. While the timer is idle, that time
+//! stays arbitrary and independent of the other timers. Such a timer is *free*, and zones omit it.
+//! Otherwise, five polling timers would need 120 zones, one for each order in which they can fire.
 //!
 //! # Symmetry
 //!
@@ -44,8 +44,8 @@ pub struct Edge {
     end: State,
     /// True if the run is waiting for the liveness goal at the timeout or during the deliveries.
     pub is_due: bool,
-    /// For "P leads to Q", true if the run waits for Q before this edge and throughout it. For
-    /// other properties, always true.
+    /// For "P leads to Q", true if one wait for Q starts before this edge and lasts beyond it.
+    /// Always true for other properties.
     pub continues: bool,
 }
 
@@ -60,8 +60,8 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
-    /// Caches the quiescent states that can follow a timeout, as an index into `exchanges.ends`.
-    /// The key is the actors' states, the timer's id and the property's encoded status (`Watch`).
+    /// Caches the quiescent states that can follow a timeout. The value is an index into
+    /// `exchanges.ends`, and the key is `(configuration, timer id, Watch::word())`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
@@ -69,13 +69,13 @@ pub struct Shared {
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. A node is `(configuration, zone, is_open)`: the actors' states,
-/// the bounds on their timers, and whether "P leads to Q" is waiting for Q. A node from
-/// `Walker::start` instead holds the state at stabilisation, including the messages in flight.
+/// The zone graph of one property. A start node (`Walker::start`) holds the state at stabilisation,
+/// including the messages in flight. Every other node is `(configuration, zone, is_open)`: the
+/// actors' states, the bounds on their timers, and whether "P leads to Q" is waiting for Q.
 pub struct Graph {
     pub goal: Goal,
-    /// Enables two reductions: symmetry, and omitting timers from zones (see "Free timers" above).
-    /// The graph's paths are then not real runs.
+    /// If true, zones omit free timers (see the module's docs), and symmetry reduction is also on.
+    /// A path in the graph is then not a run of the model.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
@@ -213,9 +213,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Returns the encoded state in which timer `id` expires, and the resulting events. The timer
-    /// `CLIENT` sends the client's requests. An actor's timer causes a timeout if the model's `due`
-    /// predicate allows one, and otherwise only restarts.
+    /// Returns the encoded state in which timer `id` expires, and the events that the expiry
+    /// causes. For `CLIENT`, the events are the client's requests. For an actor's timer, the event
+    /// is its timeout. If the model's `due` guard is false, the timer restarts with no event.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -283,8 +283,8 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// True if timer `id` restarts and nothing else changes after its timeout and the resulting
-    /// deliveries. False if the deliveries never end, which `edges` reports when the timer fires.
+    /// True if firing timer `id` and delivering all resulting messages has no effect except to
+    /// restart the timer. Endless deliveries give `false` here, and `Self::edges` reports them.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (
@@ -298,8 +298,8 @@ impl<'b> Walker<'_, 'b> {
 
     /// Returns a bit mask of the timers that the next zone can omit (see "Free timers" above).
     ///
-    /// A timer that was just set, or is in the old zone, is never free. Do not call `is_idle` on
-    /// such a timer: it may be unable to fire here, so the call could explore unreachable states.
+    /// A timer is never free if it was just set or is in `zone` (`is_bound`). Such a timer may be
+    /// unable to fire here, so calling `is_idle` on it could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -391,8 +391,8 @@ impl<'b> Walker<'_, 'b> {
     ///
     /// # Errors
     ///
-    /// If the search of an edge's deliveries does not finish. The error has the reason and, if a
-    /// timer fired, the pending timers and the index of that timer.
+    /// If the deliveries along an edge cannot be fully explored. For an edge that begins with a
+    /// timeout, the error includes the pending timers and the index of the one that fired.
     pub fn edges(
         &mut self,
         node: Node,

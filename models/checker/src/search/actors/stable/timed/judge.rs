@@ -1,9 +1,9 @@
 //! Decides one liveness property on the zone graph, and finds the worst-case time to its goal.
 //!
-//! A *due edge* is an edge on which the goal is required but false. A cycle with a due edge is a
-//! violation. Otherwise the worst case is the longest path to a due edge, and it is unbounded if a
-//! cycle can reach a due edge. For a leads-to property, the search follows an edge only if the goal
-//! is triggered and still unmet. The targets of the other edges become new search roots.
+//! An edge is *due* if a run that takes it is waiting for the goal. A cycle with a due edge is a
+//! violation. Without such a cycle, the worst-case time is that of the longest path to a due edge
+//! (unbounded if the path can include a cycle). For a leads-to property, a path continues only
+//! while the goal is triggered and unmet. Where a path ends, the next node becomes a search root.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -37,18 +37,17 @@ struct Labels {
     reachability: Reachability,
     /// Whether the search has visited each `Configuration` (a node without its clock zone).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case number of ticks until the goal holds, if a run enters the node
-    /// as late as possible. It is [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
+    /// For each node, the worst-case ticks to the goal, counted from the latest time at which a run
+    /// can enter the node. [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The search roots still to visit, each with its `novelty`: the total size of the newly found
-    /// states on the path to it. A high novelty suggests an infinite state space.
+    /// The search roots still to visit, each with the size of the path to it (`Walker::grown`).
     roots: VecDeque<(Node, usize)>,
-    /// For each node on the current path, its maximum arrival time and its `novelty` (see `roots`).
+    /// For each node on the current path, its latest arrival time and the size of the path to it.
     way: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.
@@ -61,8 +60,8 @@ enum Stop {
     Ended(Ending),
 }
 
-/// Checks all runs from `start`. Returns the worst-case time to the goal, and the node from which
-/// that time is measured.
+/// Checks all runs from `start`. Returns the longest wait for the goal, in ticks, and the node at
+/// which that wait begins.
 pub fn visit(
     walker: Walker<'_, '_>,
     results: &mut Results,
@@ -264,8 +263,8 @@ impl Digraph<Edge> for Judge<'_, '_> {
                 longest = longest.max(later.saturating_add(self.walker.wait(node)));
             }
         }
-        // A run can repeat this cycle arbitrarily often and still miss the goal afterwards. Each
-        // lap takes at least one tick, so the wait is unbounded.
+        // A run can repeat a cycle of this component arbitrarily often, and then still be waiting
+        // for the goal. Each repetition takes at least one tick, so the wait is unbounded.
         if longest != NEVER && component.has_cycle() {
             longest = UNBOUNDED;
         }

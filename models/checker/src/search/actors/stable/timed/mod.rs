@@ -2,10 +2,10 @@
 //! [`PartialSynchrony`](crate::PartialSynchrony), and omits the model's history from its states.
 //! `docs/evidence/reductions.md` describes its limits.
 //!
-//! A cycle on which the goal is ever false is a violation. Without such a cycle, the worst case is
-//! the longest path to a state in which the goal is false. If such a state is reachable from any
-//! cycle, the time is unbounded. The search does not rely on fairness, so symmetry preserves its
-//! cycles and worst cases.
+//! A state is *bad* if the goal is required there but false. A cycle through a bad state is a
+//! violation. Otherwise the worst-case time to reach the goal is the longest path to a bad state.
+//! That time is unbounded if some cycle leads to a bad state. The search assumes no fairness, so
+//! symmetry reduction preserves cycles and worst-case times.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -61,8 +61,8 @@ pub struct Start {
     pub open: Mask,
 }
 
-/// The search state for one property. A reduced `graph` has paths that are not real runs. To report
-/// a run, the search is therefore repeated from the same `Start` without reduction.
+/// The search state for one property. With state-space reductions, the paths in `graph` are not
+/// real runs. To report a run, the search restarts from that run's first state without reductions.
 struct Property {
     graph: Graph,
     results: Results,
@@ -192,8 +192,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // An expected violation does not fail the check. The remaining runs must therefore
-            // still be searched, but only for infinite sequences of message deliveries.
+            // `expected` is false if the property is meant to be violated. The check can then still
+            // pass, so keep searching the remaining runs, but only for endless deliveries.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -230,8 +230,8 @@ impl Timed {
             })
     }
 
-    /// Discards each violation and each `Ending` whose `Start::origin` satisfies `is_it`. The
-    /// search must not be resumed afterwards.
+    /// Discards the `violations` and the `ending`s found on runs whose stabilisation point
+    /// satisfies `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
@@ -247,8 +247,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// Returns a property's result. `is_complete` means that every `Start` has been visited. Only
-    /// then does the result include the worst-case time to reach a liveness goal.
+    /// Returns a property's result. Set `is_complete` if every stabilisation point has been
+    /// searched. Only then does the result include the worst-case time to reach a liveness goal.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,
@@ -281,8 +281,8 @@ impl Timed {
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
             (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
             _ if !is_complete => None,
-            // No wait was measured. Either no run had to wait for the goal, or the goal always
-            // followed its trigger in zero time.
+            // No worst-case time was recorded. If `was_due`, some run waited for the goal, but for
+            // zero ticks. Otherwise no run waited.
             (_, None) => {
                 let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
                 was_due.then_some(Within::Ticks(Some(0), None))

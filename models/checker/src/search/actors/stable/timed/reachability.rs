@@ -1,5 +1,6 @@
-//! Finds the *settled* nodes, from which no run ever has to wait for the liveness goal. A node is a
-//! *configuration* (a state without clock values) with a clock zone, as in timed automata.
+//! Finds the *settled* nodes, from which no run reaches a state with a pending liveness goal. A
+//! goal is pending if it is required but false. A node pairs a *configuration* (a state without
+//! clock values) with a clock zone, as in timed automata.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
 //! Timers that drift apart slowly would otherwise need a zone for each offset. A safety check has
@@ -15,8 +16,8 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// `settles_by_hulls` first runs when one configuration (a state without clock values) has this
-/// many clock zones. It runs again each time the number of expanded nodes doubles.
+/// `is_settled` tries `settles_by_hulls` once this many clock zones share one discrete state.
+/// Before each retry, the number of expanded nodes must double.
 const HULLS_FROM: usize = 64;
 /// `settles_by_hulls` may compute this many convex hulls per node that `is_settled` has expanded.
 const HULLS_PER_NODE: usize = 16;
@@ -32,8 +33,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// True if no run from `root` ever has to wait for the liveness goal. `novelty` detects
-    /// infinite state spaces: it grows with each new discrete state on the path to `root`.
+    /// True if the liveness goal is never pending in any run from `root`. `novelty` measures the
+    /// new states on the path to `root`. A high value suggests an infinite state space.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -74,8 +75,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // Visit new discrete states depth-first, to detect an infinite state space early.
-            // Revisit known ones breadth-first, because that finds larger clock zones sooner.
+            // If only the clock zone is new, go breadth-first, which finds larger zones sooner.
+            // Otherwise go depth-first, to detect an infinite state space early.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -107,19 +108,19 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that no run from the frontier `open` has to wait for the liveness goal. Zones
-    /// with the same discrete state and timers are over-approximated by their convex hull.
+    /// Tries to prove that the liveness goal is never pending in any run from the nodes in `open`.
+    /// Zones with the same discrete state and timers are over-approximated by their convex hull.
     ///
-    /// The proof succeeds if the hulls enable only timeouts that were already taken in `expanded`,
-    /// because those timeouts are known to keep the goal true.
+    /// Each timeout that a hull enables must also be enabled in `expanded`, because only those
+    /// timeouts are known not to make the goal pending.
     fn settles_by_hulls(
         &mut self,
         walker: &mut Walker<'_, '_>,
         expanded: &[Expanded],
         mut open: VecDeque<(u32, u32, bool)>,
     ) -> Result<bool, Ending> {
-        // Use a scratch graph. A convex hull may contain unreachable clock values, so it must not
-        // become the parent of a node in the real graph.
+        // Keep the convex hulls out of the real graph, because they may contain unreachable clock
+        // values.
         let graph = &mut Graph::new(walker.graph.goal.clone(), walker.graph.omits_timers);
         let mut walker = Walker {
             graph,

@@ -22,8 +22,8 @@ pub struct Segment {
     pub moves: Vec<TimedEvent>,
 }
 
-/// Returns, for each segment and each timer pending before it, the index of the segment that set
-/// the timer. `None` means that the timer was set before stabilisation.
+/// Finds the segment that last set each timer. Entry `[i][j]` is for the `j`th timer that is
+/// pending when segment `i` begins. It is `None` if that timer was set before stabilisation.
 fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     let mut last = HashMap::default();
     let of_segments = segments.iter().enumerate().map(|(at, segment)| {
@@ -35,8 +35,8 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Schedules each segment as late as possible, using Bellman-Ford. Times are relative to the last
-/// segment with `restarts` set. If there is none, they are relative to the first segment.
+/// Schedules each segment as late as possible, using Bellman-Ford. Time 0 is at the last segment
+/// whose `restarts` flag is true, or else at the first segment.
 fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();

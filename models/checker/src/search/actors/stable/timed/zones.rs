@@ -22,8 +22,8 @@ pub struct Zone {
     pub shape: Shape,
     /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
-    /// `latest[i]` is the maximum of `time(i)` minus the maximum of `time(0)`. Times are measured
-    /// from stabilisation or, for "P leads to Q", from the start of the wait for Q.
+    /// `latest[i]` is `max(time(i)) - max(time(0))`. For "P leads to Q", times are measured from
+    /// the start of the wait for Q. For other properties, they are measured from stabilisation.
     latest: Vec<i64>,
 }
 
@@ -40,8 +40,8 @@ impl Zone {
         self.bounds[row * self.latest.len() + column]
     }
 
-    /// The ticks that this zone adds to the worst-case latency, whichever timer fires. This is the
-    /// latest possible time of leaving the zone minus the latest possible time of entering it.
+    /// Returns this zone's share of the worst-case latency, in ticks: its maximum exit time minus
+    /// its maximum entry time. The result does not depend on which timer fires.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -83,8 +83,8 @@ impl Zone {
         })
     }
 
-    /// Builds a zone for the timers in `shape`, with row `now` of this matrix as the present.
-    /// `kept` returns `Ok(row)` for a timer that keeps its expiry, or else `Err(remaining time)`.
+    /// Builds a zone for the timers in `shape`, after time advances to `time(now)`. `kept` maps a
+    /// timer to `Ok(its row in self)` if its expiry is unchanged, or else to `Err(remaining time)`.
     fn moved(
         &self,
         now: usize,
@@ -155,8 +155,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Gives the `i`th timer of `zone` the id `images[i]`. The timer list `shape` must contain the
-    /// new ids, and determines their order.
+    /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. `shape` identifies a
+    /// list of timers, which must contain all of `images`. The copy follows that list's order.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
@@ -176,7 +176,7 @@ impl Zones {
     }
 
     /// Returns the smallest zone that includes `one` and `other`, which must have the same timers.
-    /// The result's `latest` times are measured from the present.
+    /// In the result, `Zone::latest` measures time from the present.
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
@@ -201,8 +201,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// Returns the zone after `firing`. `set` lists the timers that the step starts, and must match
-    /// [`Firing::set`]. It must include the fired timer if that timer is pending again.
+    /// Returns the zone after `firing`. `set` must be the list with id [`Firing::set`]: the timers
+    /// that the step starts. If the timer that fired is pending again, `set` must include it.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
