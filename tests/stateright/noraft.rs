@@ -20,6 +20,15 @@ fn assert_passes_within(arguments: &[&str], time: &str) {
 }
 
 #[test]
+fn a_search_by_rounds_says_why_it_skips_liveness() {
+    let text = report(&["fixed", "2", "1", "check", "--rounds"], 0);
+    assert_contains(
+        &text,
+        &["not checked, because the search by rounds skips it"],
+    );
+}
+
+#[test]
 fn noraft_is_safe_and_live_with_fixed_members() {
     assert_passes_within(&["fixed", "3", "1"], "400 ms");
     assert_passes_within(&["fixed", "2", "2"], "650 ms");

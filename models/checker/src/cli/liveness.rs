@@ -31,6 +31,8 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
         "Liveness is undecided."
     } else if any(|report| report.engine != Engine::Quorate) {
         "Liveness was not checked by this engine, and neither were steps or reductions."
+    } else if any(|report| report.rounds.is_some()) {
+        "Liveness was not checked, because the search by rounds skips it."
     } else if any(|report| !report.unchecked.is_empty()) {
         "Liveness was not checked, because symmetry skips it."
     } else {
@@ -44,7 +46,7 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     let next = match (&plan.instances[..], reports) {
         (_, [report, ..]) if report.engine != Engine::Quorate => "",
         _ if reports.iter().any(|it| it.has_liveness()) => "",
-        ([first, ..], _) if first.properties.is_some() => " --property selects no such property.",
+        ([first, ..], _) if first.properties.is_some() => " No such property is selected.",
         ([only], _) => match can_add_liveness(only) {
             true => " Add --liveness to check it.",
             false if reports.iter().any(|it| !it.unchecked.is_empty()) => "",

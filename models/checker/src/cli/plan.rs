@@ -280,7 +280,7 @@ pub fn matching(text: &str, known: &[NameAndTitle]) -> Result<Vec<&'static str>,
         };
         UsageError(format!(
             "this run has no property '{text}' to select; {hint}\n\
-             --symmetry skips liveness, and Stateright's engines check only state properties.\n\
+             --symmetry or --rounds skips liveness. Stateright's engines check only state properties.\n\
              The checks of reductions cannot be selected."
         ))
     })
