@@ -6,8 +6,8 @@ use quorate_checker::entry::{ActorMutant, MutantSummary};
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// The mutant is checked in `instance` instead. Its usual instance is unbounded, is too large,
-    /// or detects the bug only through the soundness check for discarding obsolete messages.
+    /// Checks `mutant` in a different `instance`. Use this if the usual instance is unbounded or
+    /// too large, or if the only check that fails there is "obsolete messages have no effect".
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -1,7 +1,7 @@
 //! Defines [`Declaration`], which each model implements in its `entry.rs`.
 //!
-//! Two implementations of [`Family`] are derived from a declaration. The command line uses one that
-//! has all parameters. The other has only the parameters of the released public API.
+//! Each declaration yields two implementations of [`Family`]. The one for the command line has all
+//! parameters. The one for the library API omits `Added`, to stay backward compatible.
 
 use std::marker::PhantomData;
 
@@ -28,8 +28,7 @@ pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declarat
 /// A model, or an error if the requested mutant is incompatible with the parameters.
 pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
 
-/// Expands to the text of a model's features: first the faults that all models share, then the
-/// `features.txt` next to the calling file.
+/// Concatenates the faults that all models share and the calling model's `features.txt`.
 macro_rules! features {
     () => {
         concat!(
@@ -59,8 +58,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     /// must not mention the flags of `Added`, which that API lacks.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
-    /// The mutants that `--framework actor-model` detects only with another disk mode or instance.
-    /// `None` if the model does not support that flag.
+    /// The mutants that need a buffered disk or a different instance when they are checked with
+    /// `--framework actor-model`. `None` if the model does not support that framework.
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;

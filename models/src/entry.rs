@@ -17,7 +17,7 @@ pub fn summaries<R: Copy, P: Protocol>(
     mutants.map(|mutant| mutant.summary(model)).collect()
 }
 
-/// Looks up a mutant by name. The name must be in the list.
+/// Looks up a mutant by name. Panics if the name is not in `mutants`.
 ///
 /// # Errors
 ///
@@ -62,8 +62,8 @@ where
 /// Some models make progress only with accurate timeouts. For them, `--liveness` adds this flag.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// Returns two alternative sets of flags for checking liveness under partial synchrony.
-/// `--liveness` tries them in order. Both sets include the flags in `own`.
+/// Returns two sets of flags for checking liveness under partial synchrony. `--liveness` tries them
+/// in order. `own` holds the model-specific flags, which both sets include.
 ///
 /// The first set also replaces unbounded links with FIFO links that hold one message. This shrinks
 /// the state space, which the liveness search must explore in full.

@@ -48,8 +48,8 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the public library API offers. These exclude instances that set a
-    /// parameter of `A` or use a reduced search instead of the full one.
+    /// The instances that the library's public API offers. An instance is omitted if it sets one of
+    /// the newer parameters (`A`), or if it selects a reduced search.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());

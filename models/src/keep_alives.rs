@@ -1,8 +1,8 @@
 //! Models slow links, on which a process receives keep-alives while a long message is arriving.
 //!
 //! The model sends each keep-alive as a separate message, which may be delayed or duplicated. A
-//! keep-alive may even arrive although the long message never does. Real clusters show this last
-//! case when a follower's disk is nearly full.
+//! keep-alive may arrive even if the long message never does, as happens in a real cluster when a
+//! follower's disk is nearly full.
 
 use quorate::protocol::{Effect, Protocol};
 

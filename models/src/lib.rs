@@ -18,7 +18,7 @@
 //! | --- | --- |
 //! | [`two_phase_commit`], [`three_phase_commit`], [`paxos`], [`raft`] | the core protocols |
 //! | [`membership`] | Raft while it changes its members |
-//! | [`roster`] | the members of a Raft cluster, with operators, addresses and disks |
+//! | [`roster`] | membership changes by operators, including node addresses and disks |
 //! | [`atomic_commit`] | the application and properties that the commit protocols share |
 //! | [`ledger`] | sharded accounts on a commit protocol |
 //! | [`registers`], [`register`] | write-once registers on Paxos, and their specification |

@@ -36,8 +36,8 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Overrides for mutants whose default check violates no property in `PROVED`. Each entry is
-/// (mutant, instance, flags, violated property).
+/// Replacement checks for some mutants. The default check of these mutants targets a property
+/// outside `PROVED`. Each entry is (mutant, instance, flags, violated property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",
@@ -77,8 +77,8 @@ pub fn cases(entry: &dyn Entry) -> Vec<(MutantSummary, &'static str)> {
     if !flags.get_arguments().any(|it| it.get_id() == "refinement") {
         return Vec::new();
     }
-    // Mutants of different models may share a name. An entry of `ALSO` therefore applies only if
-    // this model has the entry's instance.
+    // Mutants of different models may share a name. A row of `ALSO` therefore applies only if it
+    // names an instance of this model.
     let instances = entry.instances();
     let is_own = |name: &str| instances.iter().any(|it| it.instance == name);
     let case = |mut mutant: MutantSummary| {
@@ -103,7 +103,8 @@ pub struct Detection {
 }
 
 impl Detection {
-    /// Searches for a violation of `mutant.breaks`, or of `REFINES` if `by_refinement` is set.
+    /// Searches for a violation of the mutant's target property (`mutant.breaks`). If
+    /// `by_refinement` is set, searches for a violation of the refinement property instead.
     ///
     /// # Errors
     ///

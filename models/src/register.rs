@@ -119,7 +119,7 @@ impl History {
         holds.expect("a history of a model is small")
     }
 
-    /// Finds an operation to blame: the history becomes linearizable without its response. Prefers
+    /// Finds an operation whose response can be removed to make the history linearizable. Prefers
     /// the operation that completed last. Returns `None` if the history is already linearizable.
     fn culprit(&self) -> Option<usize> {
         let all = self.operations.operations();

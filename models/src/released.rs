@@ -1,5 +1,5 @@
 //! Implements [`Family`] for public types such as `RegistersEntry`, for backward compatibility.
-//! Only the parameters of the released API are exposed. New models need not be listed here.
+//! These impls omit parameters added since the type was released. New models need no impl here.
 
 use quorate_checker::Options;
 use quorate_checker::check::AnyModel;

@@ -1,5 +1,5 @@
-//! Accessors for a step's input, messages and outputs. Models use them to measure coverage of the
-//! protocol features that `features.txt` lists.
+//! Accessors for a step's input, messages and outputs. Models use them to detect which protocol
+//! features a step exercises. The features are listed in `features.txt`.
 
 use quorate::protocol::Protocol;
 

@@ -2,9 +2,9 @@
 //!
 //! Each input goes through [`Driver`], as it does on a real node. The adapter assumes:
 //!
-//! * **Disks are atomic.** A step's records are durable before its messages leave, and no crash
-//!   falls between them. A crash loses all other state.
-//! * **Process `i` is actor `i`.** The next id belongs to the client, which is not an actor.
+//! * **Disks are atomic.** A step makes its records durable and then sends its messages, with no
+//!   crash in between. Only the disk survives a crash.
+//! * **Process `i` is actor `i`.** The client is not an actor, and has the first unused id.
 //! * **Requests are messages** in the initial network, so they can be lost, delayed and repeated.
 //! * **Timeouts are those of real nodes**, from [`quorate::timing`], but do not grow under load.
 
@@ -123,8 +123,8 @@ where
 }
 
 impl<P: Protocol + Clone> Node<P> {
-    /// Creates one actor for each process. A process ignores a request unless `admits` accepts it
-    /// in the current state. This keeps the effect of repeated requests finite.
+    /// Creates one actor for each process. A process handles a request only if
+    /// `admits(state, request)` is true, so that duplicate requests cannot create endless states.
     pub fn all(
         protocol: &P,
         admits: fn(&P::State, &P::Request) -> bool,

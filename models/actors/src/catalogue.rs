@@ -134,8 +134,8 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. The flags skip Multi-Paxos with
-    /// 3 ballots and Raft's post-stabilisation safety, because other instances cover both.
+    /// The models that `cargo models` checks, each with its flags. Multi-Paxos gets 2 ballots, not
+    /// 3. Raft's safety is checked only before stabilisation. Other instances cover the rest.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {

@@ -2,7 +2,7 @@
 //! liveness.
 //!
 //! Begin with [`two_phase_commit`], [`paxos`], [`raft`] or [`multi_paxos`]. Each explains its
-//! algorithm, and states its properties. [`adapter`] turns the code that Quorate's nodes run into a
+//! algorithm, and states its properties. [`adapter`] wraps Quorate's production protocol code in a
 //! Stateright `Actor`.
 //!
 //! `cargo actors` checks all four. This example checks Paxos with Stateright, then with Quorate:
@@ -23,16 +23,16 @@
 //! # Assumptions
 //!
 //! **Until the system stabilises**, the network loses, duplicates and reorders messages, processes
-//! restart, and timers fire at any moment. Heartbeats and a learner's inquiries wait, unless
-//! `--early-timers` is given. A bound limits the terms, the ballots or the coordinator's restarts.
-//! `max_crashes` limits only how many processes are down at once. That excludes no violation of
-//! safety, because a process that is down behaves like a slow one.
+//! restart, and timers fire at any moment. Heartbeats and a learner's inquiries are disabled unless
+//! you pass `--early-timers`. Each model bounds its terms, ballots or coordinator restarts.
+//! `max_crashes` limits only how many processes are down at once. This limit hides no safety
+//! violation, because a process that is down behaves like a slow one.
 //!
 //! **After stabilisation**, nothing fails, the bound is lifted, and each message is delivered once.
-//! Timers expire within the nodes' ranges. Messages take no time, so votes do not split:
-//! `cargo actors sample` adds delays. With five or more servers, each link delivers in order.
-//! Liveness is checked in these runs, even if a minority of the servers or acceptors stays down.
-//! Safety is also checked in these runs if there are fewer than five servers.
+//! Timeouts have the same ranges as in production. Messages take no time, so votes do not split
+//! (`cargo actors sample` adds delays). Liveness is checked in this phase, even if a minority of
+//! the servers or acceptors stays down. With fewer than five servers, safety is checked too. With
+//! five or more, each link delivers in order.
 //!
 //! The logs have no snapshots, reads, sessions or membership changes. `cargo models` checks those.
 

@@ -1,10 +1,10 @@
 //! Multi-Paxos: one ballot for all slots of a log (Lamport, *Paxos Made Simple*, §3).
 //!
 //! Each slot of the log is one instance of [Paxos](crate::paxos), and every server is a proposer,
-//! an acceptor and a learner. The servers own the ballots in turn. A server that hears from no
-//! leader runs phase 1 of its next ballot once, for all slots that it has not committed. With the
-//! promises of a majority, it leads. In each slot, it adopts the reported vote with the highest
-//! ballot.
+//! an acceptor and a learner. Ballots are assigned to the servers round-robin. If a server hears
+//! from no leader, it starts its next ballot. A single phase 1 covers all its uncommitted slots.
+//! The server becomes leader once a majority has promised. In each slot, it adopts the reported
+//! vote with the highest ballot.
 //!
 //! Each new command then needs only phase 2. A slot is chosen once a majority has voted for it in
 //! one ballot. Unlike in Raft, any server can lead, because phase 1 brings it the entries that it
@@ -18,10 +18,10 @@
 //! ```
 //!
 //! The handlers are in `src/multi_paxos/`: [`candidate.rs`], [`leader.rs`], [`acceptor.rs`] and
-//! [`learner.rs`]. Each of their decisions is one of the [`Rules`].
+//! [`learner.rs`]. The conditions that they test are methods of [`Rules`].
 //!
-//! In this model, the client gives its commands to different servers, so that they compete for the
-//! first slot. The [assumptions](crate#assumptions) are those of all four models.
+//! In this model, the client sends its commands to different servers, so the commands compete for
+//! the first slot. All models in this crate share the same [assumptions](crate#assumptions).
 //!
 //! [`candidate.rs`]: ../../src/quorate/multi_paxos/candidate.rs.html
 //! [`leader.rs`]: ../../src/quorate/multi_paxos/leader.rs.html
@@ -181,8 +181,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot to compare with `--ballots`. A new pre-candidate counts with the ballot that it will
-/// campaign for, because the bound can block its election timeout but cannot block later pre-votes.
+/// The ballot that `--ballots` limits. For a new pre-candidate this is its next ballot, because the
+/// bound can block the election timeout, but not the pre-votes that then start the ballot.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.
@@ -216,9 +216,9 @@ fn has_adopted(server: &Server) -> bool {
 
 // Liveness
 
-/// The deadline allows for one rejected ballot, one successful ballot, and a heartbeat that spreads
-/// the commit index. With `--deployed`, an old leader first takes four timeouts to step down, and
-/// each failed ballot doubles the timeouts.
+/// The liveness deadline: the time for one rejected ballot, one successful ballot, and a heartbeat
+/// that spreads the commit index. With `--deployed`, an old leader first needs four election
+/// timeouts to step down, and the election timeout doubles after each failed ballot.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let ballots = 2 * size.settings.election_max();
@@ -229,8 +229,8 @@ fn deadline(size: Size) -> Duration {
         }
 }
 
-/// True if there is a leader whose ballot all running servers have promised, and whose whole log
-/// they have committed. The log need not contain a command, because every request may be lost.
+/// True if every running server has promised the leader's ballot and committed the leader's whole
+/// log. False without a leader. The log need not hold a command, because all requests may be lost.
 fn is_settled(running: &Running<'_, Node<MultiPaxos>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

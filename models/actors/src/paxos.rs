@@ -2,8 +2,8 @@
 //!
 //! Proposers compete to have one value chosen by the acceptors. In phase 1, a proposer picks a new
 //! *ballot*. Each acceptor promises to vote in no lower ballot, and reports its last vote. Once a
-//! majority has promised, the proposer adopts the reported vote with the highest ballot. It keeps
-//! its own value only if no acceptor has reported a vote.
+//! majority has promised, the proposer adopts the value of the highest-ballot vote reported. It
+//! keeps its own value only if no acceptor has reported a vote.
 //!
 //! In phase 2, the proposer asks the acceptors to vote for its value. A value is *chosen* once a
 //! majority has voted for it in one ballot. Any two majorities overlap, so every higher ballot
@@ -20,7 +20,7 @@
 //! their decisions is one of the [`Rules`].
 //!
 //! In this model, the client gives each proposer its own value: A, B, and so on. The
-//! [assumptions](crate#assumptions) are those of all four models.
+//! [assumptions](crate#assumptions) are the same for every model in this crate.
 //!
 //! [`proposer.rs`]: ../../src/quorate/paxos/proposer.rs.html
 //! [`acceptor.rs`]: ../../src/quorate/paxos/acceptor.rs.html
@@ -160,8 +160,8 @@ fn proposal(state: &State<char>) -> Option<char> {
 
 // Safety (§2.1)
 
-/// At most one value is chosen. Checking reported values suffices: votes stay in the network and
-/// the learner may restart, so some run reports each value that a majority accepts.
+/// At most one value is chosen. It suffices to check the values that processes output. Votes stay
+/// in the network and the learner may restart, so it outputs each chosen value in some run.
 fn agreement(chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }
@@ -183,8 +183,8 @@ fn has_adopted(state: &State<char>) -> bool {
 
 // Liveness (§2.4)
 
-/// The time allowed for a decision. It covers `ballots + proposers` rounds of back-off, and two
-/// resend periods: one for a lost message, and one for the learner's inquiry.
+/// The time allowed for a decision. It covers `ballots + proposers` rounds of back-off, one timeout
+/// to resend a lost message, and one timeout before the learner asks for the result.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let rounds = 0..u32::from(size.ballots) + u32::from(size.proposers);

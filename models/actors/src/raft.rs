@@ -21,7 +21,7 @@
 //! of their decisions is one of the [`Rules`].
 //!
 //! In this model, all servers compete, and the client sends each command to every server. The
-//! [assumptions](crate#assumptions) are those of all four models.
+//! [assumptions](crate#assumptions) are the same for every model in this crate.
 //!
 //! [`election.rs`]: ../../src/quorate/raft/election.rs.html
 //! [`replication.rs`]: ../../src/quorate/raft/replication.rs.html
@@ -196,8 +196,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that `--terms` bounds. A pre-candidate counts as being in its next term. Otherwise the
-/// bound would have to block a pre-vote's delivery, and bounds must not block deliveries.
+/// The term that `--terms` bounds. A pre-candidate counts as being in its next term. Otherwise a
+/// granted pre-vote could take it past the bound, and a bound must never block a delivery.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,
@@ -266,9 +266,9 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// The time limit for liveness. It allows the most up-to-date server to lose one election to a
-/// higher term, and to delay its campaign by voting for a rival. With `--deployed`, an old leader
-/// first takes four timeouts to step down, and each failed election doubles the timeouts.
+/// The time limit for liveness. It covers two delays of the most up-to-date server: losing one
+/// election to a higher term, and voting for a rival. With `--deployed`, an old leader first takes
+/// four timeouts to step down, and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
@@ -281,8 +281,8 @@ fn deadline(size: Size) -> Duration {
     stepping_down + longest * size.servers.max(3).into()
 }
 
-/// True if all running servers have a leader's term and log, and have committed that whole log. The
-/// log need not contain a command, because the network may lose every request.
+/// True if all running servers share one leader's term and log, and have committed the whole log.
+/// The log need not contain a command, because the network may lose every request.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;

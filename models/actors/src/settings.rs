@@ -11,8 +11,8 @@ use serde::Serialize;
 /// The interval at which a client retries a command once the network is stable.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(200);
 
-/// Limits a message to 256 log entries, which count as 8 bytes each. The JSON of such a message
-/// still fits into one UDP datagram, as `cargo actors spawn` requires.
+/// Allows 256 log entries per message, at a nominal 8 bytes per entry. `cargo actors spawn` sends
+/// each message as JSON in one UDP datagram, and a message of this size still fits.
 pub const MESSAGE_BYTES_MAX: usize = 2048;
 
 fn in_milliseconds(duration: Duration) -> u32 {

@@ -36,8 +36,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// If the number of addresses is wrong, one of them is unusable, or a file of records is
-    /// damaged.
+    /// If the number of addresses is wrong, an address is unusable, or a storage file is damaged.
     pub fn new<P, H>(
         model: &ActorModel<Node<P>, (), H>,
         addresses: &[SocketAddrV4],

@@ -1,13 +1,13 @@
 //! Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, 1986).
 //!
 //! A transaction must commit at all participants or at none. The coordinator asks each to prepare.
-//! A participant that can commit makes that durable, and votes Yes. It is then *in doubt*, and may
-//! not decide alone. If all vote Yes, the coordinator makes the commit durable, and sends it until
-//! all have acknowledged it. After a No or its deadline, it aborts.
+//! A participant that can commit logs its vote durably, and sends Yes. It is then *in doubt*, and
+//! must not decide alone. If all vote Yes, the coordinator logs the commit durably, and resends it
+//! until all have acknowledged it. The coordinator aborts if it receives a No or times out.
 //!
-//! An abort needs no record. A participant in doubt inquires, and a coordinator that does not know
-//! the transaction answers that it has aborted. While the coordinator is down, such a participant
-//! is blocked.
+//! An abort needs no log record. A participant in doubt asks the coordinator for the decision. If
+//! the coordinator does not know the transaction, it answers "abort". While the coordinator is
+//! down, a participant in doubt is blocked.
 //!
 //! ```text
 //! coordinator ── Prepare ───────────────────────▶ participant
@@ -17,12 +17,12 @@
 //!             ◀─ Inquire, while in doubt ────────
 //! ```
 //!
-//! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. Each of
-//! their decisions is one of the [`Rules`].
+//! The handlers are in `src/two_phase_commit/`: [`coordinator.rs`] and [`participant.rs`]. The
+//! conditions that they test are methods of [`Rules`].
 //!
 //! In this model, the client begins one transaction, gives each participant work, and requests the
-//! commit. A participant votes No if its work never arrived, or was lost in a crash. The
-//! [assumptions](crate#assumptions) are those of all four models.
+//! commit. A participant votes No if its work never arrived, or was lost in a crash. All models in
+//! this crate share the same [assumptions](crate#assumptions).
 //!
 //! [`coordinator.rs`]: ../../src/quorate/two_phase_commit/coordinator.rs.html
 //! [`participant.rs`]: ../../src/quorate/two_phase_commit/participant.rs.html
@@ -170,7 +170,7 @@ fn admits(state: &State, request: &Request) -> bool {
 }
 
 // Safety: the atomic commitment (AC) conditions of Bernstein, Hadzilacos and Goodman (1987, §7.3).
-// AC4 (all commit if nothing fails) needs always-accurate timeouts. Only `cargo models` checks it.
+// AC4 (all commit if nothing fails) assumes no false timeouts, so only `cargo models` checks it.
 
 /// AC1: all processes that reach a decision reach the same one.
 fn agreement(history: &History) -> bool {

@@ -5,11 +5,11 @@ use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 
-/// A value that takes `Hash`, `Eq` and `Ord` from a key.
+/// A wrapper that hashes and compares a value by a key computed from that value.
 ///
-/// An actor's state must implement `Hash` and `PartialEq`, and a message also `Eq` and `Ord`. This
-/// wrapper provides them for a type that lacks them, or that has fields without any effect, such as
-/// metrics. It stores the key, so a comparison does not compute it again. `Debug` prints the value.
+/// Actor states need `Hash` and `PartialEq`. Messages also need `Eq` and `Ord`. Use this wrapper if
+/// a type lacks these traits, or to ignore irrelevant fields such as metrics. The key is cached, so
+/// comparisons do not recompute it. `Debug` prints the value.
 ///
 /// **A key that omits a relevant field hides states.** The search explores only one of the values
 /// that have the same key, so it can miss a violation, and it cannot detect this mistake. The key

@@ -74,16 +74,16 @@
 //!
 //! * **Fairness** has TLA+'s meaning (see [`Fairness`]). A class of actions is enabled if one of them
 //!   leads to a *different* state. A run may stutter wherever fairness allows it.
-//! * A **violated** property has a counterexample, which counts even if the search did not finish.
-//!   For safety it is a shortest run. For liveness it ends in a cycle, or in a state where no fair
-//!   action is enabled ([`Run::cycle`]). [`validate()`] shares no code with the search, and replays
-//!   every run before it is reported.
-//! * A property is **undecided** if the search did not finish, or if only a bound of the model could
-//!   cause a violation ([`Property::bound`]). This is never a pass.
-//! * A property is **vacuous** ([`Verdict::is_vacuous`]) if it demands nothing: its trigger never
-//!   occurs without its goal, or the model has no state or no step. This is not a pass either.
-//! * If the model **panics**, the search ends and [`Exploration::panic`] has the run. Earlier findings
-//!   count, and all other properties are undecided.
+//! * A property is **violated** if it has a counterexample, even from an unfinished search. A
+//!   safety counterexample is a shortest run. A liveness counterexample ends in a cycle, or in a
+//!   state where no fair action is enabled ([`Run::cycle`]). [`validate()`] shares no code with the
+//!   search, and replays every run before it is reported.
+//! * A property is **undecided** if the search did not finish, or if every counterexample is stuck
+//!   at a bound of the model ([`Property::bound`]). This is never a pass.
+//! * A property is **vacuous** ([`Verdict::is_vacuous`]) if its goal already holds whenever its
+//!   trigger does, or if the model has no state or no step. This is not a pass either.
+//! * If the model **panics**, the search ends and [`Exploration::panic`] has the run. Earlier
+//!   verdicts remain valid, and all other properties are undecided.
 //!
 //! # Parameters, instances and mutants
 //!

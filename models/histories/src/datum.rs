@@ -18,10 +18,10 @@ pub(crate) const ELEMENTS_MAX: usize = 4_000_000;
 pub(crate) struct Quota(usize);
 
 impl Quota {
-    /// Counts `element` against the limit, and returns it.
+    /// Counts `element` towards `ELEMENTS_MAX`, and returns the element.
     ///
-    /// Every 64 bytes of a `Datum::Other` count as one more element, because each enclosing map or
-    /// EDN tag copies that text.
+    /// A `Datum::Other` costs one extra element per 64 bytes of text, because the parser copies
+    /// that text for each enclosing map or EDN tag.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,

@@ -123,7 +123,7 @@ macro_rules! functions {
         }
 
         impl Function {
-            /// Whether a completion event repeats the function's argument as its result.
+            /// True if the value of an `ok` event only echoes the argument, as it does for a write.
             pub fn repeats_argument(self) -> bool {
                 !matches!(
                     self,

@@ -227,7 +227,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
         // Choose which pending operations returned at time `phase - 1`. At least one must return,
-        // because the two time steps would otherwise be equivalent to one.
+        // because times `phase - 1` and `phase` could otherwise be merged.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -269,8 +269,7 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
     extend(&mut Vec::new(), size, 0, then);
 }
 
-/// Every way to divide `size` operations among sessions. The sessions run side by side: the nth
-/// operation of each happens at time n.
+/// Every way to divide `size` operations among sessions. Each session's nth operation is at time n.
 fn untimed(size: usize) -> Vec<Shape> {
     /// The integer partitions of `sum`, with parts in non-increasing order.
     fn parts(sum: usize, largest: usize) -> Vec<Vec<usize>> {
@@ -471,8 +470,8 @@ pub enum Finding {
     Refuted,
 }
 
-/// Whether the command compares these two models. Consistent prefix constrains only multi-register
-/// reads, so it is compared only with the models that support such reads.
+/// `ConsistentPrefix` constrains only reads of several registers, so it is compared only with the
+/// consistency models that support such reads (`has_snapshots`).
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(

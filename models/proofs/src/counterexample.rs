@@ -42,8 +42,8 @@ struct Model<'a> {
     atoms: Vec<Atom>,
 }
 
-/// Finds a minimal model of `query`, which must be satisfiable. A finite model exists because the
-/// query is in effectively propositional logic (EPR).
+/// Finds a minimal solution of `query`, which must be satisfiable. A finite solution exists because
+/// the query is in effectively propositional logic (EPR).
 pub(crate) fn smallest(
     query: &Query<'_>,
     solver: &Solver,

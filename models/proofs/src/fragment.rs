@@ -1,8 +1,8 @@
-//! Checks that every query is in EPR with stratified quantifier alternations, which is decidable.
+//! Checks that every query is in a decidable logic: EPR with stratified quantifier alternations.
 //!
-//! Skolemisation turns each existential variable into a function of the universal variables in its
-//! formula. This module builds a graph of sorts, with edges from each function's argument sorts to
-//! its result sort. If the graph is acyclic, there are finitely many ground terms, so every
+//! Skolemisation turns each existential variable into a function of the universal variables that it
+//! depends on. This module builds a graph of sorts, with edges from each function's argument sorts
+//! to its result sort. If the graph is acyclic, there are finitely many ground terms, so every
 //! satisfiable query has a finite model.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,8 +18,8 @@ struct Graph<'a> {
     specification: &'a Specification,
     /// Maps each edge between two sorts to the description of a formula that creates it.
     edges: BTreeMap<Edge, &'a str>,
-    /// The quantified variables in scope. A universal variable is paired with its own sort, and an
-    /// existential variable with the argument sorts of its Skolem function.
+    /// `(variable, sorts)` for each variable in scope. For a universal variable, `sorts` holds its
+    /// own sort. For an existential variable, it holds the argument sorts of the Skolem function.
     scope: Vec<(usize, BTreeSet<usize>)>,
 }
 

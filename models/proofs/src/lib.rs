@@ -37,10 +37,10 @@
 //! * `define NAME(x: SORT, …) = FORMULA`: An abbreviation.
 //! * `axiom "…" FORMULA`: An assumption about the sorts. `prove` prints it, because it may exclude
 //!   some sizes of a sort.
-//! * `assumption "…"`: An assumption that the actions embody, such as the kinds of faults. `prove`
+//! * `assumption "…"`: A modelling assumption in prose, such as which faults can occur. `prove`
 //!   only prints it.
-//! * `initially "…" FORMULA`: A condition on the initial state. A relation that no such condition
-//!   mentions is initially empty. The other relations may begin with any tuples that satisfy all
+//! * `initially "…" FORMULA`: A condition on the initial state. A relation starts empty unless such
+//!   a condition mentions it. The other relations may begin with any tuples that satisfy all
 //!   conditions.
 //! * `action NAME(x: SORT, …)`: An action. Its `require "…" FORMULA`, `remove` and `add` lines
 //!   follow in this order.
@@ -70,12 +70,12 @@
 //! * An action's updates provably never change the state.
 //! * A sort can have only one element.
 //! * An action with updates has a guard that the invariant does not need.
-//! * A bounded search does not reach an action. The search covers at least all runs of 10 steps
-//!   with 4 elements of each sort. If it takes over 10 s, the warning states the smaller bounds
-//!   that were exhausted.
+//! * A bounded search does not reach an action. The bounds grow until they cover all runs of 10
+//!   steps with 4 elements of each sort, or until a search takes over 10 s. The warning states the
+//!   largest bounds that were fully searched.
 //!
-//! A proof also fails if the solver times out or answers *unknown*. Two kinds of query only cause a
-//! warning in that case: the larger bounded searches, and the checks for unnecessary guards.
+//! A solver timeout or *unknown* answer causes a warning in a check for unnecessary guards, and in
+//! every bounded search but the smallest. In any other query, it makes the proof fail.
 
 mod counterexample;
 mod evaluate;

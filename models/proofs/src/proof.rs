@@ -15,7 +15,7 @@ use crate::{
 ///
 /// # Errors
 ///
-/// If [`prove_with_warnings`] fails, or if a guard is not shown to be needed.
+/// If [`prove_with_warnings`] fails, or if the solver cannot show that such a guard is necessary.
 pub fn prove(
     specification: &Specification,
     solver: &Solver,
@@ -33,7 +33,7 @@ pub fn prove(
     failure.map_or(Ok(proof), Err)
 }
 
-/// Proves the properties for all sizes of all sorts, with up to `threads` solvers at a time.
+/// Proves the properties for domains of every size. Runs up to `threads` solvers at a time.
 ///
 /// The invariant must hold initially, be preserved by every action, and imply the properties. The
 /// proof must not be vacuous: there is an initial state, some action changes it, and no action is
@@ -82,8 +82,8 @@ fn obligations(specification: &Specification) -> Vec<Query<'_>> {
     initiation.chain(steps).chain(safety).collect()
 }
 
-/// Builds one query per conjunct of the invariant, to check that `action` preserves it. Skips
-/// conjuncts that mention no relation that `action` updates.
+/// Builds one query for each conjunct of the invariant that mentions a relation updated by
+/// `action`. The query checks that `action` preserves the conjunct.
 fn preservation<'a>(
     specification: &'a Specification,
     action: &'a Action,
@@ -184,8 +184,7 @@ fn check_guard(
     }
 }
 
-/// Whether `query` is satisfiable. Tries small sorts first, because solvers find small models
-/// faster.
+/// Whether `query` is satisfiable. Tries small domains first, because they are faster to solve.
 fn expects_model(query: &Query<'_>, solver: &Solver) -> Result<bool, SolverError> {
     for size in 2..=4 {
         if solver.is_satisfiable(&query.script_of_size(size))? {

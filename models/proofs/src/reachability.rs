@@ -1,9 +1,9 @@
 //! Checks that every action *takes effect* in some run. An action with updates takes effect when it
 //! changes the state. An action without updates only needs to be enabled.
 //!
-//! Reachability is undecidable, so this module uses two incomplete methods. A bounded search can
-//! show that an action takes effect. An over-approximation of the reachable states can show that it
-//! never does, at any size. The approximation is exact if no action can change an initial state.
+//! Reachability is undecidable, so both methods here are incomplete. A bounded search can show that
+//! an action takes effect. An over-approximation of the reachable states can show that it never
+//! does, for sorts of every size. The approximation is exact if no action changes an initial state.
 
 use std::time::Duration;
 
@@ -23,8 +23,8 @@ struct Bounds {
     rounds: usize,
 }
 
-/// The bounds of the first search. One round usually suffices if each action is declared after the
-/// actions that enable it.
+/// The bounds of the first search. A round tries the actions in declaration order, so one round
+/// usually suffices if each action is declared after those that enable it.
 const FIRST: Bounds = Bounds { size: 2, rounds: 1 };
 const LARGER: [Bounds; 2] = [Bounds { size: 3, rounds: 4 }, Bounds { size: 4, rounds: 9 }];
 
@@ -118,11 +118,10 @@ impl Runs<'_> {
         })
     }
 
-    /// Returns an SMT script in which the state [`OLD`] over-approximates the reachable states.
-    /// Only the actions in `live` may run.
+    /// Returns an SMT script that over-approximates the states reachable by the actions in `live`.
     ///
-    /// The state satisfies the invariant. Compared with the initial state, a relation may grow only
-    /// if a live action adds to it. It may shrink only if a live action removes from it.
+    /// The script's state [`OLD`] satisfies the invariant. A relation may have gained tuples only
+    /// if one of these actions adds to it, and lost tuples only if one of them removes from it.
     fn approximation(&self, live: &[&Action]) -> Script<'_> {
         let mut script = Script::new(self.specification, None);
         script.initial_state(INITIAL);

@@ -63,8 +63,8 @@ pub(crate) struct Script<'a> {
 impl<'a> Script<'a> {
     /// Begins a script that declares the sorts and asserts the axioms.
     ///
-    /// If given, `sizes` limits the size of each sort, and each element has a [`constant`]. The
-    /// quantifiers are then expanded, which lets a solver find models much faster.
+    /// If `sizes` is given, it bounds each sort, and a [`constant`] names each element. Quantifiers
+    /// are then expanded over those elements, which lets a solver find models much faster.
     pub fn new(specification: &'a Specification, sizes: Option<&'a [Element]>) -> Self {
         let logic = sizes.map_or("UF", |_| "QF_UF");
         let options = format!("(set-option :produce-models true)\n(set-logic {logic})");

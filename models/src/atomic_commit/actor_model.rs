@@ -23,8 +23,8 @@ pub type Actors<P> = ActorModel<ProcessActor<P>, u16>;
 /// A state of the actor model.
 pub type ActorsState<P> = ActorModelState<ProcessActor<P>>;
 
-/// Builds the actor model and its properties. The environment is fixed: the network duplicates,
-/// timers are asynchronous, and requests arrive in any order. `is_atomic` says whether the protocol
+/// Builds the actor model and its properties. The environment is fixed: messages may be duplicated,
+/// timers fire at any time, and requests arrive in any order. `is_atomic` says whether the protocol
 /// is expected to be atomic in that environment.
 pub fn actor_model<P>(protocol: &P, clients: &Clients, is_atomic: bool) -> Claimed<Actors<P>>
 where

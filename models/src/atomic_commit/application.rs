@@ -73,8 +73,8 @@ impl Clients {
         }
     }
 
-    /// Lists the valid and invalid requests for `process` under `RequestOrder::Any`. Each has a
-    /// maximum count (`None` is unlimited). All transactions are in the coordinator's first epoch.
+    /// Lists the requests, including invalid ones, that `RequestOrder::Any` submits to `process`,
+    /// and how often at most (`None` is unlimited). All transaction ids use the first epoch.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
@@ -173,9 +173,9 @@ where
         }
     }
 
-    /// Whether `request` departs from normal operation. Normally, the application runs one
-    /// transaction at a time and asks to commit it. It requests an abort only to clean up a
-    /// transaction that some process has already aborted.
+    /// True if `request` departs from normal operation. In normal operation, the application runs
+    /// one transaction at a time and requests its commit. The application requests an abort only
+    /// after some process has already aborted the transaction.
     fn is_disruptive(&self, view: &View, to: ProcessId, request: &Request) -> bool {
         let is_open = |told: &Told| told.committed.is_empty() && told.aborted.is_empty();
         let open = |transaction| view.transactions.get(transaction).filter(|it| is_open(it));

@@ -13,7 +13,7 @@ use crate::system::SystemState;
 pub const PARTICIPANTS: u16 = 2;
 
 /// Measures two transactions: one commits, and in the other a participant aborts before voting.
-/// Counting starts at the `Begin` request. Message delays count until the last participant decides.
+/// Costs are counted from the `Begin` request. Latency ends when the last participant decides.
 pub fn costs<P>(model: &'static str, protocol: impl Fn() -> P) -> Vec<CostReport>
 where
     P: AnyAtomicCommit + 'static,

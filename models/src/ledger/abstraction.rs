@@ -1,7 +1,7 @@
 //! The refinement mapping from the ledger's steps to the actions of the abstract two-phase commit.
 //!
-//! The refinement also checks that the ledger uses two-phase commit correctly. For example, every
-//! shard that is sent work counts as a participant, even if the commit request omits that shard.
+//! The refinement also checks that the ledger uses two-phase commit correctly. For example, sending
+//! `Work` to a shard makes it a participant, even if the commit request omits that shard.
 
 use quorate::atomic_commit::Decision;
 use quorate::ledger::{Ledger, Message, Output, Record};

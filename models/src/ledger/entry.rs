@@ -125,8 +125,8 @@ impl Declaration for LedgerEntry {
     }
 }
 
-/// Builds the model and its properties. The correct ledger is also wrapped in `Mutated`, so that it
-/// shares one compiled copy of the generic code with its mutants.
+/// Builds the model and its properties. Even a ledger without an injected bug is wrapped in
+/// `Mutated`, so that the generic code is not compiled a second time for the mutants.
 fn claimed<P: Checked>(
     parameters: &All<LedgerEntry>,
     ledger: Mutated<Ledger<P>>,

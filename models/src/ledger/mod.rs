@@ -82,8 +82,8 @@ pub struct View {
     pub decided: BTreeSet<(TransactionId, ProcessId, Decision)>,
     /// The transactions that were in doubt at some shard at some time.
     pub prepared: BTreeSet<TransactionId>,
-    /// The transfers that had been acknowledged as committed when the client requested the balance.
-    /// `None` before that request.
+    /// `None` until the client requests the balance. Then holds the transfers whose commit was
+    /// acknowledged before that request.
     pub reads: Option<BTreeSet<Ticket>>,
     /// The balances that reads have returned.
     pub balances: BTreeSet<Amount>,
@@ -368,8 +368,8 @@ fn has_no_debt<P: AnyLedger>(process: &Process<P>) -> bool {
     }
 }
 
-/// Whether each read includes the transfers that were acknowledged before it began. Their sum is a
-/// lower bound on the balance, because no transfer debits the account being read.
+/// Whether each read reflects the transfers that were acknowledged before the read began. The
+/// balance must be at least their total, because no transfer debits the account being read.
 fn is_up_to_date<P: AnyLedger>(model: &Model<P>, view: &View) -> bool {
     let Clients { transfers, reads } = model.application();
     let (Some((_, account)), Some(done)) = (reads, &view.reads) else {

@@ -103,8 +103,8 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// Addresses `request` to the leader that `settled_leader` finds, if any. Returns nothing during a
-/// leadership transfer, because the leader would refuse the request.
+/// Builds a request for the leader that all running servers follow. The result is empty if
+/// `settled_leader` finds none, or during a leadership transfer, when the leader refuses requests.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

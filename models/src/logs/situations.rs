@@ -103,8 +103,8 @@ fn has_session(server: &Server<'_>) -> bool {
     server.applied.sessions.iter().next().is_some()
 }
 
-/// Whether the step installs a snapshot from another server. A server's own snapshots cover only
-/// committed entries, so a snapshot beyond its previous commit index must have been received.
+/// Whether the step installs a snapshot from another server. A server compacts only committed
+/// entries, so a snapshot that extends past `before.commit` cannot be its own.
 pub(super) fn installs<M: StateMachine>(before: &Replica<'_, M>, now: &Replica<'_, M>) -> bool {
     now.compacted > before.commit
 }

@@ -61,8 +61,8 @@ impl Debug for Operator {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
-    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
+    /// `committed[index][term]` is the lowest term in which a server reported the log entry
+    /// `(index, term)` as committed. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each change, command or session was proposed.
     pub proposed: BTreeMap<AnyProposal, u8>,
@@ -148,9 +148,9 @@ impl Operator {
         self.rules.may_campaign(id, &self.members(server))
     }
 
-    /// Whether an election by `server` would use up a term needlessly, given accurate timers. This
-    /// is so if no quorum is running. It is also so if `server` is already a candidate and a leader
-    /// sends it heartbeats, because a heartbeat should arrive before the timeout.
+    /// True if `server` should not start an election once timers are accurate. There are two cases.
+    /// Either no quorum is running, or `server` is a candidate that would receive a leader's
+    /// heartbeat before its timeout.
     fn would_waste_a_term(
         &self,
         state: &ModelState,
@@ -169,9 +169,9 @@ impl Operator {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
 
-    /// Lists the proposals whose target is a voter set in `--goals`, except targets that a leader
-    /// has accepted. A change may start from the initial membership, or from the first or last
-    /// membership of any accepted change. A proposal may therefore be outdated or premature.
+    /// Lists the proposals for each voter set in `--goals` that no leader has accepted yet. Each
+    /// proposal starts from the initial membership, or from the membership during or after some
+    /// accepted change. A proposal may therefore be outdated or premature.
     fn changes(&self, view: &View) -> Vec<AnyProposal> {
         let later = view
             .changes()
@@ -415,8 +415,8 @@ impl Application<MutatedRaft> for Operator {
 
     fn may_withhold(&self, id: ProcessId, server: &State<Machine>, timer: &Timer) -> bool {
         let is_limited = self.environment.stabilises || !self.early.0.contains(id);
-        // Never suppress a timeout in term 0. Server 1 must win the first election to build the
-        // initial state for `--start elected` and `--start joint`.
+        // Never suppress a timeout in term 0, because `--start elected` and `--start joint` build
+        // their initial state by running the first election.
         *timer == Timer::Election && is_limited && server.term > 0
     }
 

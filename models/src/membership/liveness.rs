@@ -1,4 +1,4 @@
-//! Liveness: once faults end, the members follow one leader, and no change is left half done.
+//! Liveness: once faults end, the members follow one leader, and every membership change ends.
 //!
 //! A crashed server need not recover. The properties demand progress whenever the running servers
 //! form a quorum according to each running server's configuration.
@@ -21,14 +21,14 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and a minority
-/// must not use up the model's terms with failed elections. Pre-Vote prevents those elections, and
-/// `--stabilises` limits their number.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate. Also, failed
+/// elections by a minority must not reach the model's maximum term. Pre-Vote prevents those
+/// elections, and `--stabilises` limits their number.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
-    // `NetworkKind::Set` can redeliver a removed leader's heartbeats forever. With `pre_vote` or
-    // `ignores_candidates`, that leader's followers would then never vote for a successor.
+    // `NetworkKind::Set` can redeliver heartbeats forever, even after the leader is removed. With
+    // `pre_vote` or `ignores_candidates`, the followers then never vote for a successor.
     let is_replayed = environment.network == NetworkKind::Set
         && (parameters.pre_vote || parameters.ignores_candidates);
     parameters.heartbeats
@@ -90,8 +90,8 @@ pub(super) fn fairness(parameters: &Parameters) -> Vec<Fairness<Model>> {
         .collect()
 }
 
-/// Finds a leader that is a member and that all running members follow. Also returns the newest
-/// configuration in the leader's log, which defines the members.
+/// Finds a leader, and the newest configuration in its log. The leader must belong to that
+/// configuration, and all running members must follow the leader.
 fn followed_leader<'a>(
     operator: &Operator,
     state: &'a ModelState,
@@ -107,8 +107,8 @@ fn followed_leader<'a>(
     })
 }
 
-/// True if every running member has committed the leader's log and no membership change is active.
-/// A change that waits for a crashed learner counts as ended, because the operator must cancel it.
+/// True if the membership change has ended and each running member has committed the leader's log.
+/// A change that is stuck on a crashed learner counts as ended: the operator must cancel it.
 fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) -> bool {
     let mut members = state
         .live()
@@ -118,8 +118,8 @@ fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) ->
         && members.all(|(_, member)| member.commit == leader.log.last().index)
 }
 
-/// Whether the bound on terms keeps a server from campaigning. Returns false once the membership
-/// change has ended. A removed server may campaign forever after that, but the members ignore it.
+/// True if the bound on terms stops a server from campaigning while `has_ended` is still false.
+/// Later campaigns do not matter: a removed server may campaign forever, but the members ignore it.
 fn is_out_of_terms(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     let settled = followed_leader(operator, state);

@@ -163,8 +163,8 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
         ),
         (RETIRES, scoped::processes(All, retires)),
     ];
-    // This check delivers every message in flight. It is fast enough only if the model discards
-    // obsolete (spent) messages.
+    // `undisturbed` tries delivering each message in flight. That is fast enough only if the model
+    // discards obsolete messages (`forgets_spent`).
     if parameters.forgets_spent {
         conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
     }
@@ -340,9 +340,9 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Checks that every surviving quorum can elect a leader: one of its servers may campaign, and has
-/// a log recent enough to win. A set of running servers qualifies if each member's newest
-/// configuration considers the set a quorum.
+/// Checks that every quorum of running servers can elect a leader: some member may campaign and has
+/// a log recent enough to win. A set counts as a quorum here only if it is a quorum in the newest
+/// configuration of each of its members.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state
@@ -395,8 +395,8 @@ fn promoted_learners_have_responded(server: &Server) -> bool {
     })
 }
 
-/// Checks that a leader's message restarts `Timer::Heartbeat`, which a follower uses as its minimum
-/// election timeout. The model has no clock, so its other properties just assume this restart.
+/// Checks that a message from the leader restarts a follower's minimum election timeout
+/// (`Timer::Heartbeat`). The other properties assume this restart, because the model has no clock.
 fn restarts_minimum_timeout(
     envelope: &Envelope<Message<Machine>>,
     receiver: &State<Machine>,

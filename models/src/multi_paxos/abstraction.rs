@@ -1,8 +1,8 @@
 //! Maps Multi-Paxos, restricted to one slot, to the actions of single-decree [`PAXOS`].
 //!
-//! A promise or a vote takes effect in the abstract state when its record becomes durable. If the
-//! server reveals it in a message before then, it takes effect when that message is sent. The
-//! server's disk then differs from the abstract state.
+//! A promise or a vote takes effect in the abstract state when it becomes durable or when the
+//! server sends it, whichever comes first. If it is sent first, the server's disk differs from the
+//! abstract state, which `mismatch` detects.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};

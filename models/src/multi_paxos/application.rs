@@ -22,8 +22,8 @@ use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 /// The index of the rule for discarding obsolete requests. Rule 0 discards obsolete responses.
 const REQUESTS: usize = 1;
 
-/// In the star topology (`--star`), every server except the hub starts with this accepted proposal
-/// on disk. Its ballot belongs to the second server.
+/// In the star topology (`--star`), every server except the hub (server 0) starts with this
+/// accepted proposal on disk. Server 1 owns ballot 2.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -96,8 +96,8 @@ impl Application<Paxos> for Clients {
         let Parameters {
             servers, ballots, ..
         } = self.parameters;
-        // A transfer makes its target campaign. Allow the transfer only if the next ballot of every
-        // possible target is within the bound.
+        // A leadership transfer makes its target start a new ballot. Allow the transfer only if
+        // that ballot is at most `ballots` for every possible target.
         requests.retain(|(leader, request)| {
             let (Request::Transfer(to), Some(led)) = (request, view.clients.last_led(*leader))
             else {
@@ -186,8 +186,8 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// A request becomes obsolete only once its sender has promised the highest allowed ballot.
-    /// From then on, a rejection of the request cannot affect the sender.
+    /// A request such as `Prepare` can be obsolete only if its sender has promised the model's
+    /// highest ballot. Until then, a `Rejected` reply could still affect the sender.
     fn is_past_for_sender(
         &self,
         rule: usize,

@@ -115,8 +115,8 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With `--snapshot-spans`, a fetch needs at least three servers. In a cluster of two,
-            // both servers have every chosen value, so neither needs the other's snapshot.
+            // With `--snapshot-spans`, a candidate fetches a snapshot only in a cluster of three or
+            // more. In a cluster of two, both servers already have every chosen value.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,
@@ -233,9 +233,9 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// The leader that a connected majority follows. Returns `None` if a running server has promised a
-/// higher ballot, if a pre-vote is in flight to a rival, or if a rival's pre-vote request is in
-/// flight to a server outside that majority.
+/// Returns the leader, if a majority is connected to it and follows it, and nothing threatens it.
+/// The threats are a running server that has promised a higher ballot, a `PreVote` in flight to a
+/// non-leader, and a pre-vote request in flight from a non-leader to a server outside the majority.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
     let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;

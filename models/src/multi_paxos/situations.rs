@@ -86,7 +86,7 @@ const PROMISED: &[(&str, &[&str])] = &[
 pub(super) fn witnesses(parameters: &Parameters) -> Vec<Property<Model>> {
     let environment = &parameters.environment;
     // Whether a follower's log can be longer than a new leader's. This happens if one server votes
-    // in two slots, and a rival then wins the next ballot without that server's promise.
+    // in two slots, and another server then wins phase 1 with a quorum that excludes the first.
     let has_longer_log = parameters.servers > 2
         && parameters.ballots > 1
         && parameters.commands > 1

@@ -65,8 +65,8 @@ impl View {
 }
 
 impl Clients {
-    /// The value that `proposer` proposes. Within a round, higher ballots get lower values. This
-    /// exposes the bug of choosing a vote by its value instead of by its ballot.
+    /// The value that `proposer` proposes. A higher id gives a higher ballot in each round, but a
+    /// lower value. This exposes the bug of adopting the highest value instead of the latest vote.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -80,8 +80,8 @@ impl Clients {
         (0..self.proposers).map(ProcessId)
     }
 
-    /// The requests that `process` may receive in any order. Each is paired with `None`, which
-    /// means that it may be repeated without limit.
+    /// The requests that `process` may receive if requests are unordered. The second field limits
+    /// how often a request is repeated. It is always `None` (no limit).
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
@@ -216,9 +216,8 @@ where
         usize::from(self.forgets_spent)
     }
 
-    /// Whether the sender's state allows a message to be discarded as obsolete. A `Prepare` or an
-    /// `Accept` must stay until the proposer has left that ballot. Until then, an acceptor could
-    /// still reject the message, and the rejection would affect the proposer.
+    /// A `Prepare` or an `Accept` is not obsolete while its proposer still works on that ballot,
+    /// because an acceptor's rejection would affect the proposer.
     fn is_past_for_sender(
         &self,
         _: usize,
@@ -227,8 +226,8 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // An obsolete `Accept` causes only a rejection that the proposer ignores. Keep the
-            // `Accept` anyway if the properties inspect past proposals.
+            // If the properties inspect past proposals, keep every `Accept`, even one that can only
+            // cause a rejection that the proposer ignores.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -279,8 +278,8 @@ where
     }
 }
 
-/// True if `proposer` will never again be in `ballot` with `progress` true. The test relies on two
-/// facts: its ballot on disk only grows, and it never repeats a phase, even after a crash.
+/// True if `proposer` has permanently left the phases of `ballot` that `progress` selects. This is
+/// sound because its ballot on disk only grows, and it never repeats a phase, even after a crash.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,

@@ -6,11 +6,11 @@
 //!
 //! The exception is a proposer that starts or restarts. It knows only its own last ballot, and
 //! picks the next one *blindly*. Whether the new ballot exceeds the rival's depends on the gap
-//! between the two. Gaps are therefore preserved, up to the number of blind picks that can still
-//! occur.
+//! between the two. If n blind picks can still occur, gaps of at most n rounds are therefore
+//! preserved, and larger gaps shrink to n.
 //!
 //! With three proposers, gaps of any size matter, because a rejected proposer may not know the
-//! third one's ballot. So [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX) limits the proposers.
+//! third one's ballot. This is the reason for [`PROPOSERS_MAX`](super::parameters::PROPOSERS_MAX).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -122,7 +122,7 @@ pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
 
 /// Renumbers rounds canonically. A gap between ballots matters only when a proposer picks a ballot
 /// without knowing its rival's. That can happen once per remaining crash and once per proposer
-/// marked `BLIND`, so gaps are capped at that total.
+/// marked `BLIND`. Each gap is therefore capped at the sum of those two counts.
 fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
     rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
 }

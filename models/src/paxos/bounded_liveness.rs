@@ -1,8 +1,9 @@
 //! Liveness properties of Paxos with a bounded number of ballots.
 //!
 //! A single proposer takes a new ballot only when it recovers, so the bound has no effect if there
-//! are more ballots than crashes. Two proposers can exhaust any bound, so their property covers
-//! only the progress of one ballot. `specs/paxos/Paxos.tla` has the same properties.
+//! are more ballots than crashes. Two proposers can exhaust any bound, so `BALLOT_DECIDES` requires
+//! only that each ballot leads to a decision or to a higher ballot. `specs/paxos/Paxos.tla` has the
+//! same properties.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};
@@ -91,9 +92,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Model<P>>>
     fairness
 }
 
-/// Adds the progress property for partial synchrony, and reserves some ballots for use after
-/// stabilisation. Before stabilisation, proposers may use only `unstable.ballots` ballots.
-/// Afterwards, the model's own higher bound applies.
+/// Adds the liveness property for partial synchrony. Limits proposers to `unstable.ballots` ballots
+/// until the system stabilises. The model's own, higher bound applies afterwards.
 pub(super) fn reserve_ballots<P: AnyPaxos>(checked: &mut Claimed<Model<P>>, unstable: &Parameters) {
     let clients = Clients(unstable.clone());
     (checked.model).bound_unstable_campaigns(move |id, it| !clients.is_out_of_ballots(id, it));

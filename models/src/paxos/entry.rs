@@ -176,15 +176,15 @@ impl Declaration for PaxosEntry {
                 &format!("{own} {inquiries}"),
             )
         };
-        // Try unbounded ballots (`--ballots 0`) first, because renumbering them saves states. That
-        // setting is valid only with few proposers and `--link-max 1`.
+        // Try unbounded ballots (`--ballots 0`) first: they are renumbered, which shrinks the state
+        // space. That setting requires `--link-max 1` and a small number of proposers.
         let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.
         let (ballots, left) = (parameters.ballots.max(proposers), 4 * proposers);
         let mut bounded = format!("--ballots {ballots} --ballots-left {left}");
-        // Add learners so that one is always up. Otherwise the proposers might never hear of the
-        // decision, and would exhaust any bound on ballots.
+        // Add learners so that at least one is always up. Otherwise the proposers might never learn
+        // the decision, and would retry until they run out of ballots.
         let down = u16::from(environment.crashes.min(environment.down_max));
         if down >= parameters.learners {
             bounded += &format!(" --learners {}", down + 1);

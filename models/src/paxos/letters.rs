@@ -42,8 +42,8 @@ pub(super) fn shown(value: &dyn Any) -> Option<Box<dyn Debug>> {
         .or_else(|| converted::<Output<Value>, Output<Letter>>(value))
 }
 
-/// If `value` is a `T`, converts it through JSON to `U`, the same type with `Letter` values. This
-/// works because a `Letter` deserialises from a plain number.
+/// If `value` is a `T`, converts it to a `U` through JSON. `U` must be `T` with `Letter` in place
+/// of `Value`. The conversion works because a `Letter` deserialises from a plain number.
 fn converted<T: Any + Serialize, U: Any + Debug + DeserializeOwned>(
     value: &dyn Any,
 ) -> Option<Box<dyn Debug>> {

@@ -125,8 +125,8 @@ pub fn fairness<P: AnyPaxos>(parameters: &Parameters) -> Vec<Fairness<Unbounded<
     Model::<P>::fairness_of_classes(environment, environment.crashes > 0 && environment.recovery)
 }
 
-/// Returns the process at index `case` in the list of all proposers followed by all learners.
-/// Liveness is checked once for each of these processes.
+/// Liveness is checked separately for each proposer and each learner. Returns the process for check
+/// number `case`. Proposers are numbered first.
 pub(super) fn waiting_process<P: AnyPaxos>(model: &Model<P>, case: usize) -> ProcessId {
     let proposers = usize::from(model.application().proposers);
     let acceptors = model.protocol().quorums().acceptors();

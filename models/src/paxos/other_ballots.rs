@@ -13,9 +13,9 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// Returns copies of the messages in `sent`, with their ballots' round numbers replaced in every
-/// order-preserving way. Each ballot keeps its proposer. Round numbers range from 0, which is below
-/// any real ballot, to the highest in `sent`.
+/// Returns every renumbering of each message in `sent`. A renumbering changes the rounds of the
+/// message's ballots, but preserves the ballots' order and proposers. Rounds range from 0, which no
+/// real ballot uses, to the highest round in `sent`.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

@@ -183,8 +183,8 @@ impl Parameters {
         Ok(())
     }
 
-    /// The sets of interchangeable processes: acceptors, and learners that do not read. Proposers
-    /// are not interchangeable, because their ids order the ballots.
+    /// The sets of interchangeable processes. The acceptors form one set. If reads are disabled,
+    /// the learners form another. Proposers are excluded, because their ids order the ballots.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         let first = self.proposers + self.acceptors;
         let learners = match self.reads {

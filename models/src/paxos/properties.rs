@@ -1,6 +1,6 @@
-//! Safety properties of Paxos: only one value is chosen, and the invariants that ensure it.
+//! Safety properties of Paxos: agreement on one value, and the invariants that imply agreement.
 //!
-//! P1, P2 and their refinements are those of Lamport: *Paxos Made Simple*, 2001, §2.2.
+//! P1, P2 and their stronger forms are from Lamport, *Paxos Made Simple*, 2001, §2.2.
 
 use std::collections::BTreeMap;
 
@@ -96,8 +96,8 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
             scoped::processes(Any, is_rejected),
         ));
     }
-    // The following properties inspect past messages. They need a set network without drops, which
-    // keeps every message until it is obsolete.
+    // The following properties inspect past messages. Only a lossless `NetworkKind::Set` keeps
+    // every message until it is obsolete.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(CHOSEN_ONCE, scoped::recorded(All, is_chosen_once)),

@@ -40,8 +40,8 @@ pub(super) fn goals<P: AnyPaxos>(
     (vec![goal], settling)
 }
 
-/// Whether all running learners and proposers know the decision. Idle proposers are exempt, because
-/// they have no value. If all running proposers are idle, no decision is required.
+/// True if every running learner and non-idle proposer knows the decision. Also true if all running
+/// proposers are idle, because they then have no value to propose.
 fn all_learn<P: AnyPaxos>(running: &[&Process<P>]) -> bool {
     let states = || running.iter().filter_map(|process| process.state());
     let has_value =

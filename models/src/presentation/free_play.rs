@@ -9,16 +9,15 @@ use serde_json::Value;
 pub(crate) const TERMS: u32 = 1_000_000;
 /// The maximum number of requests. The models count them in a `u8`.
 pub(crate) const REQUESTS: u8 = u8::MAX;
-/// The maximum number of operations per client. It is low because the history is checked after
-/// every step, which can take exponential time.
+/// The maximum number of operations per client. It is low because every step checks the clients'
+/// history for consistency, and that check can take exponential time.
 pub(crate) const OPERATIONS: usize = 16;
 
-/// Partitions are disabled above this many processes. There are 2<sup>n-1</sup>-1 ways to partition
-/// n processes, and each is a separate action.
+/// The maximum number of processes for which partitions are enabled. Each of the `2^(n-1) - 1` ways
+/// to partition `n` processes is a separate action.
 const PARTITIONED_MAX: u64 = 9;
 
-/// A model's settings for running without bounds in the Explorer. [`FreePlay`] documents the three
-/// string fields.
+/// The model-specific part of a [`FreePlay`], which runs a model without bounds in the Explorer.
 #[derive(Default)]
 pub(crate) struct Play {
     pub processes: u64,

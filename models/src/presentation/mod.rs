@@ -48,8 +48,8 @@ const SHARED: [(Group, &str); 4] = [
     (Group::Checking, "refinement symmetry forgets-spent framework"),
 ];
 
-/// Builds a model's display settings. Its `flags` are merged with `SHARED` and sorted by group.
-/// `instances` names the instances to list first, separated by spaces.
+/// Builds a model's display settings. `flags` lists the model's own flags, which are added to
+/// `SHARED`. `instances` is a space-separated list of the instances to show first.
 pub(crate) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],

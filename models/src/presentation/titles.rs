@@ -8,8 +8,8 @@ use itertools::Itertools;
 /// Declares a constant with the name of each property, and the list `TITLES` for [`Titles`].
 ///
 /// A name must never change, because programs use it to identify the property. Reports show the
-/// `title`, which defaults to the capitalised name. The `reason` explains in one sentence why some
-/// instances violate the property.
+/// `title`, which defaults to the capitalised name. The `reason` is for expected violations: it
+/// explains in one sentence why the property fails with some parameters.
 macro_rules! properties {
     ($(
         $(#[$doc:meta])* $visibility:vis $constant:ident = $name:literal
@@ -55,8 +55,8 @@ impl Title {
 /// The display text of one model's properties and fairness assumptions.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
-    /// Explanations of expected violations, as (property name, reason). They override the reasons
-    /// in `lists`. An entry keyed by the model's name is the default for all other properties.
+    /// Explanations of expected violations, as `(key, reason)`. A property's reason is looked up
+    /// here by the property's name, then in `lists`, and finally here by the model's name.
     reasons: &'static [(&'static str, &'static str)],
     texts: OnceLock<(String, String)>,
 }

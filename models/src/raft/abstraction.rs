@@ -1,8 +1,8 @@
 //! Maps the steps of Raft to the actions of [`RAFT`].
 //!
-//! A vote or an entry takes effect in the abstract state when its record becomes durable. If the
-//! server reveals it in a message before then, it takes effect when that message is sent. The
-//! server's disk then differs from the abstract state.
+//! A vote or an entry takes effect in the abstract state as soon as the server makes it durable or
+//! reveals it in a message. If the message comes first, the server's disk differs from the abstract
+//! state.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -44,8 +44,8 @@ enum Meaning<'a> {
     Stores(Index, &'a Entries<u8>),
     Installs(Position),
     Acknowledges(Term, Index),
-    /// The server applies a range of entries that all have the same term. The fields are the
-    /// server's current term, the index of the first entry and the position of the last entry.
+    /// The server applies consecutive entries from one term. The fields are the server's current
+    /// term, the first entry's index, and the last entry's index and term.
     Applies(Term, Index, Position),
 }
 
@@ -105,8 +105,8 @@ fn of_message(envelope: &Envelope<Message<Register>>) -> Option<Meaning<'_>> {
     })
 }
 
-/// Encodes a log entry as a number that is unique within the model. A command without a client
-/// session keeps its own value.
+/// Encodes a log entry as a number that is unique within the model. Command `n` is encoded as `n`
+/// if it has no client session.
 pub(crate) fn value_of(entry: &Entry<u8>) -> Element {
     number(match *entry {
         Entry::NoOp => 0,
@@ -140,8 +140,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs `action(first.., index, term)`. The last two arguments are the log position in a
-    /// vote request. `request` identifies that vote request as `[candidate, election term]`.
+    /// Performs `action` with the arguments in `first`, followed by a candidate's last log index
+    /// and term. Those two come from the vote request whose `[candidate, term]` equals `request`.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -157,8 +157,8 @@ impl Server<'_, '_> {
         self.with_request("grant_vote", &vote, [candidate, term]);
     }
 
-    /// Performs `append` for each entry of `term` that the abstract state does not have yet. An
-    /// entry is thus created when its leader first sends or stores it.
+    /// Performs the abstract action `append` for each new entry of `term`. An entry therefore
+    /// enters the abstract state when its leader first sends or stores it.
     fn create(&mut self, term: Element, after: Index, entries: &Entries<u8>) {
         let entries = (entries.batches()).flat_map(|it| it.iter().map(|entry| (it.term(), entry)));
         for (index, (of, entry)) in (number(after) + 1..).zip(entries) {
@@ -240,8 +240,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The server begins a campaign. Skip this event and handle the vote request that
-            // follows, because only the request has the position of the candidate's last entry.
+            // The server begins a campaign. Skip this term change, because only the next event, the
+            // vote request, has the index and term of the candidate's last entry.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
@@ -263,8 +263,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// Whether `log` has the same terms and values as an abstract log, up to the index `through`.
-/// `relation` names the kind of abstract log, and `of` is the server or term that owns it.
+/// True if `log` matches an abstract log in terms and values, up to the index `through`. The pair
+/// selects the abstract log: `("log", server)` or `("leader_log", term)`.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),

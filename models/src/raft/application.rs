@@ -25,9 +25,9 @@ use crate::system::{
     Timers,
 };
 
-/// The index of a rule for discarding obsolete messages. Once a sender has reached the model's
-/// highest term, this rule discards its requests that the receiver will always reject. Rule 0
-/// discards late responses.
+/// The index of a rule for discarding obsolete messages. This rule discards a request if the sender
+/// is in the model's highest term and the receiver will always reject the request. The other rule
+/// (index 0) discards late responses.
 const REJECTED: usize = 1;
 
 /// The clients, which request writes, reads and log compactions.
@@ -47,11 +47,11 @@ impl Deref for Clients {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only
-    /// the lowest reporting term is kept. In a correct run, each index has just one entry.
+    /// Maps each committed entry's index and term to the earliest term in which a server reported
+    /// the commit. In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
-    /// How often each proposal was made. A refusal decrements the count, except under
-    /// `RequestOrder::Any`. Clients that retry at every leader use `asked` instead.
+    /// How often each proposal was made. Refused attempts count only under `RequestOrder::Any`.
+    /// With `--persistent`, proposals are recorded in the field `asked` instead.
     pub proposed: BTreeMap<Proposal<u8>, u8>,
     /// The proposals of clients that retry at every leader (`--persistent`). Each proposal is
     /// paired with the term of the leader that received it.
@@ -66,8 +66,8 @@ pub struct View {
     pub transfers: u8,
     /// Maps the id of each writer's `OpenSession` request to the session that it opened.
     pub sessions: BTreeMap<Ticket, Index>,
-    /// The register's history, if clients use sessions. In the history, writers have the lowest
-    /// client ids, and readers have the ids after them.
+    /// The history of reads and writes, if clients use sessions. Its client ids are `0..commands`
+    /// for writers, and `commands..` for readers.
     pub history: Option<History>,
 }
 
@@ -240,8 +240,8 @@ impl Clients {
                 [open].into_iter().chain(next.map(in_session)).collect()
             }
         };
-        // A client's completed command may be proposed again after the client has sent its next
-        // command. This models a retry that was delayed in the network.
+        // `is_followed` is true once the same client has sent its next command. An answered command
+        // may then be proposed again, which models a retry that the network delayed.
         let is_followed = || {
             let next = value.checked_add(1).and_then(|next| view.origin(next));
             !self.persistent && next.is_some_and(|origin| origin.sequence > 1)
@@ -267,8 +267,8 @@ impl Clients {
         !self.is_absent(server) && (environment.recovery || process.is_up())
     }
 
-    /// Whether `term` is at least `ahead_max` above the lowest term of any server that
-    /// `takes_part`. The model then allows no campaign for a higher term.
+    /// True if `term` exceeds some server's term by at least `ahead_max`. Absent and permanently
+    /// crashed servers do not count. The model uses this test to limit elections.
     pub fn is_far_ahead<P>(
         &self,
         environment: &Environment,
@@ -450,8 +450,8 @@ where
                 if let Some(ticket) = next.filter(|_| reads_here && self.may_read(view)) {
                     requests.push((server, Request::Read(vec![(ticket, ())])));
                 }
-                // Allow no transfer in the last term, because its target would exceed the bound on
-                // terms by campaigning.
+                // Allow no leadership transfer in the model's highest term, because the new
+                // candidate would need a higher term.
                 let is_last_term = view.last_led(server) >= Some(self.terms);
                 if view.transfers < self.transfers && !is_last_term {
                     let others = (0..self.servers).map(ProcessId).filter(|to| *to != server);
@@ -586,8 +586,8 @@ where
         }
     }
 
-    /// Lets the search merge two states only if their messages agree on: vote requests, granted
-    /// votes, and the last command of each `AppendEntries` (with its index and term).
+    /// The search may merge two states only if their messages yield the same keys. The keys cover
+    /// vote requests, granted votes, and the last command of each `AppendEntries`.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -605,8 +605,8 @@ where
         }
     }
 
-    /// Estimates how far a server has advanced. The search orders states by these estimates plus
-    /// the size of the clients' record (`View`). The factor 12 sets the relative weight.
+    /// Estimates how far a server has advanced. The search orders states by the sum of these
+    /// estimates and the size of the clients' state. The factor 12 weights servers against clients.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)
@@ -641,7 +641,7 @@ where
         match self.terms {
             0 if somebody_has_led(state) => true,
             // With `Timers::Accurate`, servers campaign one at a time. A leader is then elected
-            // before any term gets far ahead, so no timeout needs to be withheld.
+            // before their terms drift apart, so election timeouts need no limit.
             _ if state.stable || environment.timers == Timers::Accurate => false,
             0 => self.is_far_ahead(environment, state, knows.term),
             terms => knows.term >= terms,

@@ -51,8 +51,8 @@ fn proposals(
         _ => None,
     });
     if clients.proposals > 0 {
-        // `requests` may offer the same command twice: through a new session and through the
-        // previous command's session. Keep only one proposal per command.
+        // `requests` may have two proposals for one command: one opens a new session, and the other
+        // reuses the previous command's session. Keep only one of them.
         let value = |proposal: &&Proposal<u8>| match **proposal {
             Proposal::OpenSession { ticket, .. } => ticket + 1,
             Proposal::Command { command, .. } => command.into(),

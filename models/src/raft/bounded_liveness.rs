@@ -1,8 +1,8 @@
 //! Liveness of Raft once faults end: one server eventually leads permanently, and all running
 //! servers eventually have every committed entry.
 //!
-//! One bound limits the terms before faults end, and another limits them afterwards. If a run needs
-//! more terms, the result is *inconclusive*, so no verdict depends on the bound.
+//! Terms have one bound until faults end, and a second bound afterwards. If a run needs to exceed
+//! the second bound, the result is *inconclusive*, so that bound cannot cause a wrong verdict.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::{Index, Request, Role};
@@ -107,7 +107,7 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
 }
 
 /// The fairness assumptions. Once faults end, timers fire only when the system is idle. With
-/// `--persistent`, clients retry at each leader until they receive a response.
+/// `--persistent`, clients resend a command to each leader until they receive a response.
 pub fn fairness<P: AnyRaft>(parameters: &Parameters) -> Vec<Fairness<Model<P>>> {
     let environment = &parameters.environment;
     let mut fairness = vec![

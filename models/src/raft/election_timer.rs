@@ -21,8 +21,8 @@ properties! {
         title "The election timer restarts exactly when Figure 2 says so";
 }
 
-/// Returns `RESTARTS` if heartbeats are on and obsolete messages are discarded (`forgets_spent`).
-/// The check delivers every message in flight, so it would be too slow with obsolete messages.
+/// Returns the property if heartbeats are on and obsolete messages are discarded. Keeping those
+/// messages would make the check too slow, because it tries to deliver every message in flight.
 pub(super) fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let condition = || scoped::deliveries(All, restarts_correctly);
     (parameters.heartbeats && parameters.forgets_spent)

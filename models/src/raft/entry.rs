@@ -32,8 +32,8 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, REQUESTS, Sizes
 use crate::refinable::settles::symmetric_choices;
 use crate::system::refinement::refine;
 
-/// The keep-alive that the receiver sees while `message` is still arriving on a slow link. Returns
-/// `None` for small messages, such as heartbeats.
+/// Returns the keep-alive that the receiver sees while a large `message` is still in transit. Small
+/// messages, such as heartbeats, have none.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::AppendEntries { entries, .. } if entries.is_empty() => None,

@@ -1,8 +1,8 @@
 //! Reachability properties for the situations that the Raft paper illustrates or guards against. A
 //! model that never reached them would check little.
 //!
-//! Each property lists the instances that must reach it, and is skipped if their parameters are
-//! overridden. Situations shared with Multi-Paxos are in `logs/situations.rs`.
+//! Each property lists the instances that must reach its situation. Overriding their parameters
+//! disables the property. Situations shared with Multi-Paxos are in `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -61,8 +61,8 @@ pub struct Event<M: stateright::Model> {
     pub instances: &'static [&'static str],
 }
 
-/// The reachability properties for these parameters. The result is empty unless a named instance
-/// has the same parameters, apart from symmetry and the framework.
+/// The reachability properties of the named instances that match `parameters`. The comparison
+/// ignores the fields `symmetry` and `framework`.
 pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     let plain = |parameters: &Parameters| Parameters {
         symmetry: false,
@@ -70,8 +70,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // Treat a `Set` network as FIFO with capacity 1, so that the parameters can match the Figure 8
-    // instance. `Set` allows every such FIFO run, so it must reach the same situations.
+    // The instance for Figure 8 of the Raft paper uses FIFO links of capacity 1. Let a `Set`
+    // network match that instance too, because `Set` allows every run that those links allow.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,

@@ -1,8 +1,8 @@
 //! Liveness of elections: a leader is guaranteed only if servers campaign one at a time.
 //!
-//! Terms are unbounded, and states that differ only in term numbers are equivalent
-//! ([`super::terms`]). Campaigns stop after the first successful election, and the leader's
-//! messages are dropped. Neither restriction affects properties of that first election.
+//! Terms are unbounded, and states that differ only by a renumbering of terms are equivalent
+//! ([`super::terms`]). Once a leader is elected, the model disables campaigns and drops the
+//! leader's messages. Neither restriction affects the properties of that first election.
 
 use super::Model;
 use super::application::somebody_has_led;

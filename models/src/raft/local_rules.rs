@@ -84,9 +84,9 @@ fn marks_only_committed_entries<P: AnyRaft>(process: &Process<P>) -> bool {
     (process.state()).is_none_or(|state| state.log.committed() <= state.commit)
 }
 
-/// Whether `server`'s state machine equals the result of replaying `other`'s log up to `server`'s
-/// commit index. Returns true if `other` has compacted its log or has committed fewer entries. The
-/// replay verifies a snapshot's contents even if no two servers have the same commit index.
+/// Replays `other`'s log up to `server`'s commit index, and compares the result with `server`'s
+/// state machine. This verifies snapshots even if no two servers have the same commit index.
+/// Returns true if they match, or if `other` has compacted its log or has a lower commit index.
 fn replays<P: AnyRaft>(server: &Process<P>, other: &Process<P>) -> bool {
     let has_entries = |(server, other): &(&State<Register>, &State<Register>)| {
         other.log.before().index == 0 && other.commit >= server.commit

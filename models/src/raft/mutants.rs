@@ -314,8 +314,8 @@ wrong_rule!(
     }
 );
 
-/// A server never adopts a higher term. It still grants one vote to a candidate with a higher term,
-/// but the response carries the voter's old term. No leader is therefore elected.
+/// A server never adopts a higher term. It can vote once for a candidate with a higher term, but
+/// the vote carries the voter's old term and does not count. As a result, no leader is elected.
 #[derive(Clone, Copy, Debug)]
 struct NeverAdoptsTerm;
 
@@ -354,8 +354,8 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The response can be
-/// mistaken for an acknowledgement of read-index round 1 in the server's current term.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. If that leader wins
+/// the server's term, it can mistake the answer for an acknowledgement of read-index round 1.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {
@@ -495,8 +495,8 @@ fn resends_without_asking(
     effects
 }
 
-/// A leader sends `TimeoutNow` only if the target's match index equals the number of entries in the
-/// leader's log. After a compaction that number is less than the last index.
+/// A leader sends `TimeoutNow` only if the target's match index equals the length of the leader's
+/// log. It should compare with the last index, which exceeds the length after a compaction.
 fn compares_with_length(
     _: &State<Register>,
     now: &State<Register>,

@@ -296,8 +296,8 @@ impl Parameters {
 
     /// Whether the network topology and the initial logs allow some server to win an election.
     pub fn has_voters(&self) -> bool {
-        // In a star network, a lagging hub cannot win. Any other server gets only its own vote and
-        // the hub's. Two votes are a majority only if there are at most three servers.
+        // In a star network, the hub cannot win if its log is behind. Every other server gets at
+        // most two votes: its own and the hub's. That is a majority only of up to three servers.
         !(self.hub && self.first_lags) || self.servers <= 3
     }
 

@@ -107,8 +107,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
     (from == server && message.term() == step.after.term).then_some(message)
 }
 
-/// Whether the servers that satisfy `has` form a quorum of the membership before or after `step`.
-/// Joint consensus requires majorities of both the old and the new voters.
+/// True if the servers selected by the predicate `has` form a quorum before `step`, or form one
+/// after it. Joint consensus requires majorities of both the old and the new voters.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,
@@ -207,8 +207,8 @@ fn is_elected<M: StateMachine, P: Server<M>>(
     }
 }
 
-/// The highest match index and read round that `server` has reported to the leader, including any
-/// report received in `step`.
+/// The highest log index that `server` has acknowledged to the leader, and the highest round number
+/// that it has echoed to confirm reads. Both include a response that arrives in `step`.
 fn reported<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     server: ProcessId,
@@ -229,8 +229,8 @@ fn reported<M: StateMachine, P: Server<M>>(
 
 fn sends_what_it_has<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>) -> bool {
     let (before, after) = (step.before, step.after);
-    // Fall back to the role before the step, because a removed leader sends its last messages in
-    // the step in which it steps down.
+    // Fall back to the role before the step. A leader that was removed from the cluster sends its
+    // last messages as it steps down.
     let leader = leader(after).or(leader(before).filter(|_| before.term == after.term));
     let is_round = |round: &u64| leader.is_some_and(|leader| *round == leader.round);
     step.sent().all(|(to, message)| match message {
@@ -302,7 +302,7 @@ fn responds_truthfully<M: StateMachine, P: Server<M>>(step: &ProtocolStep<'_, P>
         };
         match response {
             Message::Appended { matched, round, .. } => {
-                // The follower may acknowledge entries that match the request. It may also
+                // The follower may acknowledge sent entries that are now in its log. It may also
                 // acknowledge its committed entries, because every later leader has them.
                 let is_shown = previous.zip(sent).is_some_and(|(previous, sent)| {
                     has(log, previous, sent) && *matched <= previous.index + sent.len() as Index

@@ -115,8 +115,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // Check the durability of responses if the network keeps them all for inspection. Also check it
-    // with `Disk::Buffered`, the only disk that can expose a missing fsync.
+    // This property inspects the responses in flight. It is worth checking if the network never
+    // removes a response, or if the disk is `Buffered` (the only kind that shows a missing fsync).
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(

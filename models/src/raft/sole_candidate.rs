@@ -1,7 +1,7 @@
 //! Liveness of Raft when only the first server campaigns. Its election timer may fire at any time.
 //!
 //! Terms are bounded, so the candidate cannot retry forever and must win its last election. These
-//! properties therefore apply only if the allowed faults cannot cost the candidate its majority.
+//! properties therefore apply only if a majority of votes can arrive despite the allowed faults.
 
 use quorate::protocol::ProcessId;
 use quorate::raft::Role;
@@ -33,7 +33,7 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
     // These options need election timers on other servers. With `pre_vote` or `ignores_candidates`,
-    // only a timeout makes a follower abandon its leader. A transfer makes another server campaign.
+    // a follower abandons its leader only on a timeout. A leadership transfer adds a candidate.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;
     if !parameters.has_one_campaigner()

@@ -10,8 +10,8 @@ use quorate::raft::{Durable, Message, Role, State, StateMachine, Term};
 /// Whether `message` is a *late* response, which can no longer affect its receiver. `knows` is the
 /// receiver's volatile state, and `term` is its durable term.
 ///
-/// A response from an earlier term is always late. In the receiver's own term, `StaleTerm` and a
-/// refused vote or pre-vote are late. So is a granted vote, once the campaign is over.
+/// A response from an earlier term is always late. In the current term, `StaleTerm` and refused
+/// votes or pre-votes are late. A granted vote is late once the receiver stops being a candidate.
 pub fn is_late<M: StateMachine>(
     message: &Message<M>,
     knows: Option<&State<M>>,
@@ -39,8 +39,8 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with the disk `durable` will always reject `request`. The rejection affects the
-/// requester only if it carries a higher term than the requester's.
+/// Whether a server with the persistent state `durable` will always reject `request`. A rejection
+/// has an effect only if its term is higher than the requester's.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

@@ -1,6 +1,6 @@
-//! Properties of the [extensions](quorate::raft::Extensions) for stable leadership. A leader stays
-//! in office if and only if a quorum keeps acknowledging its heartbeats. The network may partition,
-//! and timers are accurate.
+//! Properties of Raft's [extensions](quorate::raft::Extensions) that keep leadership stable. A
+//! leader should stay in office if and only if a quorum keeps acknowledging its heartbeats. The
+//! properties allow network partitions, but assume accurate timers.
 
 use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::raft::{Message, Role};
@@ -25,8 +25,8 @@ properties! {
         title "No candidate deposes a leader that a majority follows";
 }
 
-/// Returns the property that a majority eventually has a leader. It applies only with a permanent
-/// partition, accurate timers, heartbeats and pre-vote. One-way partitions also need `CheckQuorum`.
+/// Returns the property that a connected majority eventually keeps a leader during a permanent
+/// partition. Without `CheckQuorum`, a one-way partition is expected to violate the property.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let stays = environment.partitions > 0 && !environment.heals;
@@ -44,13 +44,13 @@ pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>
     })
 }
 
-/// Returns the property that a leader is not deposed while a majority follows it. The property
-/// needs pre-vote, heartbeats and accurate timers. Crashes and leadership transfers must be off.
+/// Returns the property that a leader is not deposed while a majority follows it. Returns `None` if
+/// the parameters do not guarantee this.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate && environment.crashes == 0;
-    // The property is checked for at most three servers. If two of them support the leader, the
-    // third cannot win a pre-vote.
+    // The property relies on `servers <= 3`: if two servers support the leader, the third cannot
+    // win a pre-vote.
     let is_claimed = parameters.pre_vote
         && parameters.heartbeats
         && parameters.transfers == 0
@@ -86,8 +86,8 @@ fn is_followed<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>, leader: Proc
     2 * followers(model, state, leader).len() > state.processes.len()
 }
 
-/// Returns the leader that a majority follows. Returns `None` if another server has a later term,
-/// holds a peer's vote or pre-vote, or may gain such a vote through a message in flight.
+/// Returns the leader that a majority follows, provided that it has no rival. A rival has a later
+/// term, or holds a peer's vote or pre-vote, or may gain such a vote through a message in flight.
 fn settled_leader<P: AnyRaft>(model: &Model<P>, state: &ModelState<P>) -> Option<ProcessId> {
     let (leader, leads) = leaders(state).find(|(leader, _)| is_followed(model, state, *leader))?;
     let followers = followers(model, state, leader);

@@ -1,9 +1,9 @@
 //! Treats Raft states as equivalent if they differ only in their term numbers.
 //!
-//! Servers only compare and increment terms, so shifting all terms equally preserves behaviour. A
-//! message whose term is below every server's is permanently stale, so its exact term is
-//! irrelevant. The terms of entries are compared but never incremented, so only their order matters
-//! once every server has a higher term.
+//! Servers only compare and increment terms, so shifting all terms equally preserves behaviour.
+//! Once every server has passed a term, its exact value is irrelevant. A message with such a term
+//! is permanently stale. In log entries, only the order of such terms matters, because an entry's
+//! term is compared but never incremented.
 //!
 //! Gaps between terms are preserved, because a gap determines how often a lagging server can
 //! campaign unsuccessfully before it overtakes another.
@@ -22,9 +22,9 @@ use crate::system::{
     Application, Envelope, Interned, InternedProcess, Number, Process, System, SystemState,
 };
 
-/// Renumbers the terms of `state` canonically. A term is stale if every server's current term is
-/// higher. Stale terms of log entries get the lowest numbers, in order. All stale terms of messages
-/// share the next number. The remaining terms follow.
+/// Renumbers the terms of `state` canonically. A term is stale if every server has passed it. Stale
+/// terms in log entries keep their order and get the lowest numbers. Stale terms in messages all
+/// map to the next number. Terms that are not stale get higher numbers.
 pub fn canonical<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -40,8 +40,8 @@ pub fn raised<P: AnyRaft>(
     model.renamed(state, &TermNumbering, |terms, _| raised_terms(terms))
 }
 
-/// Like `canonical`, but leaves at most `gap_max` unused numbers between successive terms. With
-/// `gap_max` 0, only the order of the terms is kept, which is unsound.
+/// Like `canonical`, but shrinks each gap between successive terms to at most `gap_max` unused
+/// numbers. A `gap_max` of 0 is unsound, because it preserves only the order of the terms.
 pub fn canonical_with_gaps<P: AnyRaft>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,
@@ -52,8 +52,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// A tag for a `Number`, used in place of a `Kind`. It marks the current term of a server that is
-/// up or may recover. Numbers with this tag are inputs to the renaming, but are not renamed.
+/// A `Number` is a pair `(term, kind)`. This extra kind marks the current term of a server that is
+/// up or may recover. Such pairs determine which terms are stale, but are not themselves renamed.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.

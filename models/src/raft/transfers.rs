@@ -29,8 +29,8 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     }
     let environment = &parameters.environment;
     let happens = Property::holds(HAPPENS, Condition::some_step(a_server_takes_over));
-    // The leader abandons a transfer after `check_quorum` heartbeats. With accurate timers, each
-    // heartbeat resends lost messages, so the transfer succeeds if heartbeats outnumber drops.
+    // The leader abandons a transfer after `check_quorum` heartbeats. Each heartbeat resends lost
+    // messages. With accurate timers, the transfer thus succeeds if `check_quorum > drops`.
     let is_sure = environment.timers == Timers::Accurate
         && (environment.crashes, environment.partitions) == (0, 0)
         && parameters.check_quorum > environment.drops;

@@ -16,8 +16,8 @@ pub(crate) mod settles;
 pub(crate) use restarts::Restarts;
 pub(crate) use settles::Settles;
 
-/// The maximum number of voters that `--refinement` supports. It is low because the evaluator
-/// enumerates all quorums. To check the axioms, it even enumerates all pairs of quorums.
+/// The maximum number of voters that `--refinement` supports. The limit is low, because checking
+/// the abstract protocol enumerates all quorums, and checking its axioms enumerates all pairs.
 const VOTERS_MAX: u16 = 11;
 
 /// The parameters of the refinement check.

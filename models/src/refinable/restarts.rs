@@ -1,5 +1,5 @@
-//! Defines the flag `--any-restarts`, which removes the bound on restarts. Do not use it if the
-//! protocol increments a counter on recovery, because that counter would grow without bound.
+//! Defines `--any-restarts`, which allows any number of restarts. Do not use this flag with a
+//! protocol that increments a counter on recovery, because the counter would grow without bound.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;

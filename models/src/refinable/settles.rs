@@ -1,5 +1,5 @@
-//! Defines `--settles`, which checks liveness under partial synchrony. The network may stabilise in
-//! any reachable state. The search groups states that differ only in their messages.
+//! Defines `--settles`, which checks liveness under partial synchrony. Every reachable state is a
+//! possible point of stabilisation. States are grouped if they differ only in their messages.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;

@@ -63,8 +63,8 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether `node` would ignore a `Decision`. If it would not, its old requests still matter,
-    /// because a peer that knows the chosen value answers them with a `Decision`.
+    /// True if a `Decision` reply cannot affect `node`. Until then, the node's old requests are not
+    /// obsolete, because a peer that knows the chosen value answers them with a `Decision`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -220,10 +220,10 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A read's messages can be obsolete only after the client has invoked the read.
+    /// A read's `Poll` and `Vote` messages can be obsolete only if the read is in `history`.
     ///
-    /// The node's state is not enough to decide this, because a node with no pending read may yet
-    /// receive the request. A client never repeats a read, even if a crash loses it.
+    /// The node's state is not enough, because it does not distinguish a finished read from a
+    /// future one. A client never repeats a read, even if the read is lost in a crash.
     fn is_past_for_view(
         &self,
         _: usize,

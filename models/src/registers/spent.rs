@@ -20,8 +20,8 @@ pub const RULES: usize = 2;
 
 /// Whether the sender's state allows `rule` to discard `message` as obsolete.
 ///
-/// The receiver may reply with the chosen value. `is_answered_in_vain` must return true only if the
-/// sender would ignore that reply.
+/// The receiver may answer `message` by sending the chosen value. `is_answered_in_vain` may return
+/// true only if `sender` would ignore that answer.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -91,8 +91,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// True if `node` has stored the chosen value, or if its proposer has permanently left a given
-/// phase of `ballot`. The predicate `progress` selects the phase (see [`has_passed`]).
+/// True if `node` has stored the chosen value, or if its proposer is permanently past the phases of
+/// `ballot` that satisfy `progress`.
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

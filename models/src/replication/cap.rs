@@ -109,8 +109,8 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// True if some partition scenario found no violation. Either its search was inconclusive, or
-    /// the object stayed both available and linearizable, contrary to the CAP theorem.
+    /// True if some attack violated neither availability nor linearizability. By the CAP theorem,
+    /// this should happen only if the search was inconclusive.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
         attacks.any(|attack| attack.given_up.is_none())

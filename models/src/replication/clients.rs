@@ -53,8 +53,8 @@ pub struct View<O: Object = Registers> {
 
 /// Caches which models of [`Consistency::ALL`] the history satisfies, one bit per model.
 ///
-/// Equality and hashing ignore the cache. A clone starts empty, because a `View` is cloned in order
-/// to change its history.
+/// Equality and hashing ignore the cache. A clone of the cache is empty, because the history is
+/// cloned only when it is about to change.
 #[derive(Default)]
 struct Satisfied(OnceLock<u32>);
 
@@ -317,8 +317,8 @@ impl<O: Object, P: Replicated<O>> Application<P> for Clients<O> {
         P::campaign(me, knows, timer).is_some_and(|term| term > self.terms)
     }
 
-    /// Blocks elections for terms above [`Clients::terms`] while a partition exists or can still
-    /// form. Otherwise a minority could reach the term limit and leave no term for later elections.
+    /// Reserves the terms above [`Clients::terms`] for elections after the last partition has
+    /// healed. Otherwise a partitioned minority could use up every term that the model allows.
     fn withholds(
         &self,
         environment: &Environment,

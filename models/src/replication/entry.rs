@@ -47,7 +47,8 @@ impl Visitor for ToCheck {
 /// A type-erased `ReplicationEntry`.
 pub trait AnyReplication: Entry {
     /// Tries each combination of writer, reader and network partition, looking for a loss of
-    /// availability or linearizability. Tests the protocol of `instance`, or `mutant` if given.
+    /// availability or linearizability. Uses the parameters of `instance`, and injects the bug
+    /// `mutant` if one is given.
     ///
     /// # Errors
     ///

@@ -62,7 +62,7 @@ pub trait Replication: Copy + Sync + 'static {
     /// The mutants.
     fn mutants() -> Vec<MutantSummary>;
 
-    /// Calls `visitor` with the protocol that `parameters` describe, or with its named mutant.
+    /// Builds the protocol from `parameters`, applies `mutant` if given, and calls `visitor`.
     ///
     /// # Errors
     ///

@@ -1,9 +1,9 @@
-//! Models of replicated objects, which check consistency, availability and convergence.
+//! Models of replicated objects. The models check consistency, availability and convergence.
 //!
 //! * [`object`] defines the kinds of objects, and [`workload`] the operations of clients.
 //! * [`clients`] runs a workload and records its history.
 //! * [`promise`] defines the guarantees, and [`claims`] turns each into a property.
-//! * [`atlas`] tabulates the verdicts, [`cap`] the effect of partitions, and [`delays`] latency.
+//! * [`atlas`] tabulates verdicts. [`cap`] covers partitions, and [`delays`] covers latency.
 //! * [`quorum`], [`primary_backup`], [`log_based`], [`operation_based`], [`state_based`],
 //!   [`t_connected`] and [`write_once`] are the models.
 
@@ -46,8 +46,8 @@ pub type Value = u8;
 
 /// The index of the rule that discards a message once its client request has finished.
 pub const BY_REQUEST: usize = 0;
-/// The index of the rule that discards a message once it carries no news about any replica's data.
-/// Only models without crashes use this rule, because a crash can make the message useful again.
+/// The index of the rule that discards a message once the replica data in it is already known. Only
+/// models without crashes use this rule, because a crash can make the message useful again.
 pub const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
@@ -64,8 +64,8 @@ pub trait Replicated<O: Object>:
     + Sync
     + 'static
 {
-    /// A running process's copy of the objects, omitting those still in their initial state. `None`
-    /// if the process is not a replica.
+    /// The object values that a running replica stores. Objects with their initial value are
+    /// omitted. Returns `None` if `process` is not a replica.
     fn copy(&self, process: ProcessId, state: &Self::State) -> Option<BTreeMap<Key, O::Value>>;
 
     /// Whether a running process has received this request and has not yet responded.
@@ -113,8 +113,8 @@ pub trait Replicated<O: Object>:
         true
     }
 
-    /// The canonical form of a state, for protocols whose counters grow without bound during a
-    /// permanent partition. See [`Quotient`](quorate_checker::quotient::Quotient).
+    /// Maps a state to its canonical form in the [`Quotient`](quorate_checker::quotient::Quotient).
+    /// Override this if the protocol's counters grow without bound during a permanent partition.
     fn canonical<A: Application<Self>>(
         _system: &System<Self, A>,
         state: &SystemState<Self, A>,

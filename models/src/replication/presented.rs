@@ -10,8 +10,8 @@ use crate::presentation::{self, Bounds, Group, OPERATIONS, Play, Sizes, TERMS, T
 
 pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
 
-/// In the Explorer, each client of a read/write register has this many operations. The number
-/// exceeds `OPERATIONS`, because register histories are quick to check.
+/// The number of operations per client when the web Explorer runs a read/write register. This
+/// exceeds the usual `OPERATIONS`, because register histories are quick to check.
 const REGISTER_OPERATIONS: usize = 64;
 
 /// Builds a replication model's display settings. The flags of

@@ -60,8 +60,8 @@ pub(super) const TITLES: &[Title] = &[
 ];
 
 impl Promise {
-    /// All guarantees except [`Consistency::ConsistentPrefix`], which is vacuous for reads of
-    /// single registers.
+    /// All guarantees except [`Consistency::ConsistentPrefix`]. That guarantee holds trivially when
+    /// each read covers only one register.
     pub fn all() -> impl Iterator<Item = Self> {
         let models = Consistency::ALL.into_iter();
         let models = models.filter(|model| *model != Consistency::ConsistentPrefix);

@@ -19,9 +19,9 @@ use crate::presentation::{Group, Titles};
 
 /// Implements [`Replication`] from a module's `parameters` and `mutants`, and the given constants.
 ///
-/// There are two forms. If the protocol has one kind of object, pass that kind as `objects` and the
-/// correct rules as `published`. If the parameters choose the kind, pass `show`, a function with
-/// the signature of [`Replication::show`].
+/// There are two forms. If the protocol replicates a fixed data type, pass it as `objects`, and
+/// pass the unmutated rules as `published`. If the parameters choose the data type, pass `show`, a
+/// function with the signature of [`Replication::show`].
 ///
 /// `reason` explains why the protocol violates some consistency models.
 macro_rules! replication {

@@ -143,8 +143,8 @@ impl Scenario {
         self.environment.validate(processes)
     }
 
-    /// Validates the bounds on terms. `terms` must be nonzero if the protocol holds elections
-    /// (`campaigns`), and zero otherwise.
+    /// Validates `--terms` and `--terms-left`. The argument `campaigns` is true if the protocol
+    /// holds elections. `--terms` must be nonzero for such a protocol, and zero for all others.
     ///
     /// # Errors
     ///

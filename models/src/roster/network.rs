@@ -22,8 +22,6 @@ impl World {
         self.processes().find(|(_, it)| it.listens_at == *address)
     }
 
-    /// Whether `node` can listen on `address`. The address must be the node's entry in the current
-    /// roster, must be usable, and must be free.
     pub(super) fn can_bind(&self, node: ProcessId, address: &Address) -> bool {
         self.roster.address(node) == Some(address)
             && !is_wrong(address)
@@ -95,8 +93,8 @@ impl Cluster {
         world.connections = connections;
     }
 
-    /// Applies `node`'s own membership list. A node with a new address listens there as soon as it
-    /// can. A removed node stops once its outgoing messages are delivered.
+    /// Makes `node` act on its own roster (membership list). If its address has changed, it binds
+    /// the new one when possible. If it was removed, it stops once its sent messages are delivered.
     fn follow_roster(&self, world: &mut World, node: ProcessId) -> Option<()> {
         let roster = world.process(node)?.peering.roster();
         if roster.is_removed(node) {

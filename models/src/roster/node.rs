@@ -27,8 +27,8 @@ pub(super) enum Host {
     Empty,
     Stopped(Store),
     Running(Process),
-    /// The node never runs again. The cluster has removed or rejected it, or the node has stopped
-    /// itself because its disk id differs from the one that a peer has recorded.
+    /// The node never runs again. Either the cluster removed or rejected it, or it stopped itself
+    /// after learning that a peer knows it by a different disk id.
     Retired,
 }
 

@@ -95,8 +95,8 @@ fn fairness() -> Vec<Fairness<Cluster>> {
     ]
 }
 
-/// Whether the first write and all `--before` changes succeeded while the initial state was built.
-/// If they did not, the search would check the wrong scenario.
+/// True if the setup of the initial state succeeded: the first write and every membership change in
+/// `--before`. Otherwise the search would check the wrong scenario.
 fn is_prepared(model: &Cluster, world: &World) -> bool {
     world.client.acknowledged.includes(Written(1)) && world.prepared == model.scenario.before.len()
 }
@@ -129,13 +129,13 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The memberships that are in effect or may take effect: the committed one, and the last one in
-/// each log that has uncommitted roster updates.
+/// The memberships that are in effect or may take effect. These are the committed membership, and
+/// the newest membership of each node that has uncommitted updates to the roster (the member list).
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;
-    // Keep the nodes whose roster is newer than the committed one. Updates that are only in the log
-    // count too, because a restarted node has not applied its log yet.
+    // Keep the nodes whose roster version exceeds the committed `version`. Count unapplied updates
+    // in the log too, because a restarted node has not applied its log yet.
     let current = current.filter(move |raft| {
         let entries = raft.log.range(raft.commit + 1, raft.log.last().index);
         let entries = entries.flat_map(|(.., entries)| entries);
@@ -218,8 +218,8 @@ fn has_leader(model: &Cluster, world: &World) -> bool {
     !has_majority(model, world) || leaders.any(|(_, it)| it.raft.commit == it.raft.log.last().index)
 }
 
-/// Whether every request has a response, including any request to cancel a change. A change may
-/// remain unfinished only while it waits for a learner that is down.
+/// True if every operator request has a response and no change is in progress. A change that waits
+/// for an unreachable learner is exempt. Also true if no majority is reachable.
 fn changes_have_ended(model: &Cluster, world: &World) -> bool {
     let mut operators = model.scenario.operators.iter().zip(&world.responses);
     let membership = world.roster.membership;

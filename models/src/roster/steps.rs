@@ -128,9 +128,9 @@ impl Cluster {
         }
     }
 
-    /// True if `node` has lost its disk and restarts without asking the leader to admit it. A node
-    /// does so under `--forced`, or if it was the only initial member. If there were other initial
-    /// members, an unforced node fails its start-up handshake with them and never runs.
+    /// True if `node` has lost its disk and restarts without asking the leader to admit it. This
+    /// needs `--forced`, unless `node` was the only initial member. Without the flag, the node
+    /// would fail its start-up handshake with the other initial members.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -260,8 +260,8 @@ impl Cluster {
         self.send(world, node, sent.unwrap_or_default());
     }
 
-    /// Fires the election timer of `candidate`. The minimum election timeout (`Timer::Heartbeat`)
-    /// is shorter, so it fires first, at every follower that has lost contact with its leader.
+    /// Fires `Timer::Heartbeat` at every follower that has lost its leader, then `Timer::Election`
+    /// at `candidate`. `Timer::Heartbeat` comes first because it is the minimum election timeout.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();
@@ -272,8 +272,7 @@ impl Cluster {
         self.step(world, candidate, Input::Timeout(Timer::Election));
     }
 
-    /// Submits `change` to the leader. If the leader cannot take the request, the model records no
-    /// response, so the caller retries.
+    /// Submits `change` to the leader. A busy leader drops the request, and the caller retries.
     fn request(&self, world: &mut World, leader: ProcessId, change: Change, caller: Caller) {
         self.update(world, leader, |process| {
             (process.coordinator).on_request(&self.rules, change, caller)
@@ -407,8 +406,8 @@ impl Cluster {
                 if let (Ok(_), Change::SetAddress { node, address }) =
                     (result, self.change_of(world, caller))
                 {
-                    // Check that a majority has stored the new address. Skip the check after a wipe
-                    // or a relocation, because those faults can erase a stored address.
+                    // Check that a majority has stored the new address. Skip the check if a node
+                    // has lost its disk or moved, because those faults can erase a stored address.
                     let is_intact = world.faults.wiped.is_none() && !world.faults.has_relocated;
                     let informed = world.nodes_that_know(node, &address);
                     world.has_reported_early |= is_intact
@@ -426,8 +425,8 @@ impl Cluster {
     }
 }
 
-/// Acknowledges the client's write once the leader has applied it. Also copies the acknowledged
-/// writes to `before_joining` for every node that has not joined yet.
+/// Acknowledges the client's write once the leader has applied it. Also updates `before_joining`,
+/// which records the writes that were acknowledged before each node joined.
 fn acknowledge(world: &mut World) {
     if let Some((leader, term)) = world.client.waits_for {
         let leader = world

@@ -1,5 +1,5 @@
-//! One-page textbook sketches of protocols, checked unchanged against the properties of the real
-//! protocols. The sketches are not reference implementations.
+//! One-page textbook sketches of protocols. Each is checked, flaws included, against the properties
+//! of the real protocol. The sketches are not reference implementations.
 //!
 //! Each sketch is transcribed rule for rule. Where the text is ambiguous, both interpretations are
 //! modelled. A method call becomes a request and a response, and the caller waits without a

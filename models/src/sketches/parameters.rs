@@ -33,8 +33,8 @@ pub enum Peers {
 pub enum Compares {
     /// The number is the last accepted ballot, so promises are not recorded.
     Accepted,
-    /// The number is the last promised ballot. Only strictly higher ballots pass, so the acceptor
-    /// rejects the `Accept` of the very ballot that it has promised.
+    /// The number is the last promised ballot. The acceptor requires a strictly higher ballot, so
+    /// it rejects even the `Accept` for the ballot that it has promised.
     Promised,
 }
 

@@ -1,6 +1,6 @@
-//! A simplified textbook sketch of Paxos. An acceptor stores one ballot, and rejects any Prepare or
-//! Accept whose ballot is not higher. A promise returns the accepted value without its ballot. A
-//! proposer may propose its own value or any returned value, because no rule restricts the choice.
+//! A simplified textbook sketch of Paxos. An acceptor stores one ballot, and handles `Prepare` and
+//! `Accept` only for higher ballots. A `Promise` carries the accepted value without its ballot. No
+//! rule restricts the proposer's choice between its own value and the values in those responses.
 //!
 //! Rejections are not sent, since no rule of the sketch reacts to them.
 

@@ -442,8 +442,8 @@ fn terms_grow(before: &Process<Nodes>, now: &Process<Nodes>) -> bool {
     term(before) <= term(now)
 }
 
-/// Whether a leader exists or might still be elected. Only a crash resets a vote, so elections are
-/// stuck once every node is up, has voted, and has no call pending.
+/// True if a leader exists or might still be elected. Only a crash resets a vote, so elections are
+/// stuck once every node is up, has voted, and awaits no RPC response.
 fn can_elect(_: &Model, state: &ModelState) -> bool {
     let mut processes = state.processes();
     processes.any(|(_, process)| {

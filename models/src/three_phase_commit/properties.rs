@@ -1,5 +1,5 @@
-//! Properties of three-phase commit. The protocol is atomic and non-blocking if failures can be
-//! distinguished from delays. Otherwise, violations are expected.
+//! Properties of three-phase commit. The protocol is atomic and non-blocking if timeouts never
+//! mistake a slow process for a crashed one. Otherwise, violations are expected.
 //!
 //! The properties follow Bernstein, Hadzilacos, Goodman: *Concurrency Control and Recovery in
 //! Database Systems*, 1987, §7.3 and §7.5.
@@ -217,8 +217,8 @@ pub fn fairness<P: AnyThreePhaseCommit>(parameters: &Parameters) -> Vec<Fairness
     let fails = environment.crashes > 0 || environment.drops > 0 || environment.partitions > 0;
     let aborts = parameters.aborts || parameters.requests == RequestOrder::Any;
     if environment.timers != Timers::Never && (fails || aborts) {
-        // Timers need strong fairness. An accurate timer is enabled only while the system is idle,
-        // so one timer can repeatedly disable another by firing first.
+        // Timers need strong fairness. With `Timers::Accurate`, they are enabled only while the
+        // system is idle, so one timer can repeatedly disable another by firing first.
         fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

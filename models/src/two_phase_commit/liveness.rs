@@ -1,7 +1,7 @@
 //! Liveness properties of two-phase commit, including their expected violations.
 //!
-//! AC4 and AC5 are the conditions of Bernstein, Hadzilacos, Goodman: *Concurrency Control and
-//! Recovery in Database Systems*, 1987, §7.3; blocking is their §7.4.
+//! Conditions AC4 and AC5 come from Bernstein, Hadzilacos, Goodman: *Concurrency Control and
+//! Recovery in Database Systems*, 1987, §7.3. The book discusses blocking in §7.4.
 //! `specs/two-phase-commit/TwoPhaseCommit.tla` has the same properties.
 
 use quorate::protocol::ProcessId;
@@ -193,8 +193,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// The property that eventually no running participant is in doubt, and its assumptions. Faults
-/// must end and the coordinator must recover, but half of the participants may stay down.
+/// Returns `DOUBT_ENDS` (eventually no running participant is `Prepared`) with its assumptions.
+/// Faults must end and the coordinator must recover, but half of the participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {
@@ -216,8 +216,8 @@ pub fn fairness<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Fairness<M
     let environment = &parameters.environment;
     let mut fairness = vec![System::deliveries()];
     if environment.timers != Timers::Never && is_lossy(parameters) {
-        // Timers need strong fairness if they fire only when the system is idle, because one timer
-        // can then starve the others. For example, on a `Bag` network, a participant's repeated
+        // Accurate timers fire only when the system is idle, so one timer can starve the others
+        // unless fairness is strong. For example, on a `Bag` network, a participant's repeated
         // inquiries could postpone the coordinator's timeout forever.
         let only_at_rest = environment.timers == Timers::Accurate || environment.stabilises;
         fairness.push(Fairness {
@@ -246,8 +246,8 @@ fn is_lossy(parameters: &Parameters) -> bool {
     environment.crashes > 0 || environment.drops > 0 || environment.network != NetworkKind::Set
 }
 
-/// `ONE_KNOWS_ALL_LEARN` is checked once per transaction and pair of participants. This returns
-/// combination number `case`. If both participants are the same, the property holds trivially.
+/// Decodes the index `case` into a transaction and two participants, for `ONE_KNOWS_ALL_LEARN`. If
+/// the two participants are the same, that property holds trivially.
 fn pair<P: AnyTwoPhaseCommit>(
     model: &Model<P>,
     case: usize,

@@ -30,7 +30,7 @@ fn coordinator<'a, P: AnyTwoPhaseCommit>(running: &[&'a Process<P>]) -> Option<&
     })
 }
 
-/// Requests `Begin` once no other transaction is collecting votes. If the client began earlier, it
+/// Requests `Begin` once no other transaction is collecting votes. Without this wait, the client
 /// could mistake another transaction's commit for its own.
 fn begin<P: AnyTwoPhaseCommit>(running: &[&Process<P>]) -> Requests {
     let is_idle =

@@ -96,8 +96,8 @@ impl Parameters {
             .validate(1 + usize::from(self.participants))
     }
 
-    /// The sets of interchangeable participants. More than seven participants have too many
-    /// permutations, so they are permuted only within groups of four.
+    /// The sets of interchangeable participants. With more than seven participants there are too
+    /// many permutations, so the participants are split into sets of at most four.
     pub fn interchangeable(&self) -> Vec<ProcessSet> {
         let all: Vec<ProcessId> = (1..=self.participants).map(ProcessId).collect();
         let groups = all.chunks(if all.len() > 7 { 4 } else { 7 });

@@ -1,4 +1,4 @@
-//! Conditions that a two-phase commit step must satisfy to produce each message or output.
+//! Checks the precondition of each message and output of two-phase commit.
 //!
 //! These properties restate the protocol independently of [`quorate::two_phase_commit::Rules`].
 

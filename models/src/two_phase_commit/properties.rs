@@ -108,11 +108,11 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
             Condition::some_step(recovery_finds_decision),
         ));
     }
-    // Require `PRESUMES_ABORT` and `LEARNS_FROM_PEER` only if timers can fire at any time. With
-    // accurate timers, the instance may not lose the messages needed to reach them.
+    // The next two reachability properties are required only if timers can fire at any time. With
+    // accurate timers they depend on message loss, which the instance might not allow.
     let timeouts = environment.timers == Timers::Asynchronous;
-    // A presumed abort is visible only after a lost message or a recovery. Otherwise the
-    // coordinator's answer just repeats a decision that it has already sent.
+    // A presumed abort is visible only after a lost message or a recovery. Without those faults,
+    // the coordinator answers an inquiry with a decision that it has already sent.
     if timeouts && (environment.drops > 0 || (crashes && environment.recovery)) {
         properties.push(Property::holds(
             PRESUMES_ABORT,

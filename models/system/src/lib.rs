@@ -34,10 +34,10 @@
 //! unflushed writes. It also holds the messages in flight, the current partition, the application's
 //! view and the number of faults so far. The running timers are derived from the processes' states.
 //!
-//! Every step is an [`Action`], such as a delivery, a timeout or a crash. Every bound is a guard
-//! that disables actions, so the search never generates a state beyond a bound. For an action
-//! that leaves the state unchanged, `Model::next_state` returns `None`. [`explore`] and the command
-//! line still check step properties and `promises` on that action, so it may end a counterexample.
+//! Every step is an [`Action`], such as a delivery, a timeout or a crash. Bounds disable actions,
+//! so the search never generates a state beyond a bound. `Model::next_state` returns `None` for an
+//! action that changes nothing. Such an action can still be the last step of a counterexample,
+//! because [`explore`] and the command line check step properties and `promises` on it.
 //!
 //! [`System`] is the typed interface to an engine that works on interned ids and look-up tables.
 //! The engine runs the protocol's code once for each distinct step of a process, and caches the

@@ -416,8 +416,8 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // After an unexpected violation, the printed final state makes `reason` redundant. The
-            // exception is a missed deadline (`is_late`).
+            // Print `reason` only for an expected result or a missed deadline (`is_late`). In other
+            // cases, the run's printed final state already explains the violation.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

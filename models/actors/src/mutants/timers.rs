@@ -28,8 +28,8 @@ fn stretch<P: Protocol>(
     }
 }
 
-/// Makes a leader's heartbeat interval seven times longer (350 ms with default settings). Followers
-/// reuse `Timer::Heartbeat` for their minimum election timeout, and that duration is unchanged.
+/// Makes a leader's heartbeat interval seven times longer (350 ms with default settings). Leaves a
+/// follower's `Timer::Heartbeat` unchanged, because it measures the minimum election timeout.
 fn slow_heartbeat<P: Protocol<Timer = Timer>>(
     _: &P::State,
     _: &Input<P>,

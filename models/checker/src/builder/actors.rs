@@ -99,8 +99,8 @@ where
         self.scoped(name, make(Invariant(Vec::new(), PhantomData)).0, false)
     }
 
-    /// Adds a reachability property, like [`sometimes`](Self::sometimes). The property holds if at
-    /// least one of its conditions is reachable. [`invariant`](Self::invariant) has an example.
+    /// Adds a reachability property, like [`sometimes`](Self::sometimes). It holds if some
+    /// reachable state meets a condition that `make` adds. See [`invariant`](Self::invariant).
     ///
     /// # Panics
     ///
@@ -169,7 +169,7 @@ where
     }
 
     /// Checks liveness only in runs that *stabilise*: faults eventually stop, as the table shows.
-    /// Add all properties except [`Liveness`] ones before this call. Safety checks stop at
+    /// Add [`Liveness`] properties after this call, and all others before it. Safety checks stop at
     /// stabilisation, unless you call
     /// [`safety_after_stabilisation`](ModelCheck::safety_after_stabilisation).
     ///
@@ -184,9 +184,9 @@ where
     /// timer fires once before any fires again. [`with_durations`](ModelCheck::with_durations) uses
     /// the timers' durations instead. An endless chain of deliveries is a violation.
     ///
-    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need the full search.
-    /// On a duplicating network, a [`Liveness`] property can use the smaller subsumption search.
-    /// For symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
+    /// The model's `eventually` properties and [`leads_to`](Self::leads_to) need a search of every
+    /// state. On a duplicating network, a [`Liveness`] property can use subsumption instead. For
+    /// symmetry, use [`interchangeable`](ModelCheck::interchangeable), not `symmetry_fn`.
     ///
     /// To compile faster, begin with [`ModelCheck::new`]. The function [`actors`](crate::actors)
     /// adds a specialised search that partial synchrony does not use.
@@ -282,8 +282,8 @@ where
         self
     }
 
-    /// Stops the matching timers from firing until stabilisation, where the safety check ends by
-    /// default. `name` labels them in reports, for example "heartbeats". Calls are cumulative.
+    /// Disables the matching timers until stabilisation, so by default the safety check never fires
+    /// them. `name` labels them in reports, for example "heartbeats". Calls are cumulative.
     pub fn postpone(
         mut self,
         name: &'static str,
@@ -308,8 +308,8 @@ where
         self
     }
 
-    /// Makes each timer obey the range passed to `set_timer`. Without this call, timers take turns.
-    /// If a liveness property holds, the report gives the exact worst-case time to reach its goal.
+    /// Makes each timer obey the range passed to `set_timer`. By default, timers fire in turn. If a
+    /// liveness property holds, the report gives the exact worst-case time to reach its goal.
     ///
     /// After stabilisation, a timer that is set with `a..b` expires at any time from `a` to `b`,
     /// both included. A timer that was set before stabilisation has between 0 and `b` left.
@@ -318,7 +318,7 @@ where
     ///
     /// Liveness is undecided if a timer's range starts at zero, as `model_timeout()` does, or if a
     /// duration is not a multiple of the [resolution](Self::resolution). The model's own
-    /// `eventually` properties get no worst-case time, and their search visits every clock tick.
+    /// `eventually` properties get no worst-case time, and are checked one clock tick at a time.
     ///
     /// ```
     /// # use std::borrow::Cow;
@@ -380,7 +380,7 @@ where
     }
 
     /// Lets the search discard obsolete (*spent*) messages. `is_spent(state, message)` declares
-    /// that the receiver ignores `message` from `state` onwards. Calls are cumulative.
+    /// that the receiver ignores `message` in `state` and all later states. Calls are cumulative.
     ///
     /// A handler ignores a message if it neither calls `to_mut` nor writes to `Out`. If the search
     /// finds that a declaration is wrong, it starts again and keeps the messages.
@@ -392,10 +392,10 @@ where
         self
     }
 
-    /// Also checks invariants and [`every_change`](ModelCheck::every_change) properties after
-    /// stabilisation, unless they may read the network. A warning names each skipped property.
-    /// After stabilisation, `bound` and `postpone` no longer apply, and runs include the client
-    /// requests and crashed actors that each [`Liveness`] property specifies.
+    /// Keeps checking invariants and [`every_change`](ModelCheck::every_change) properties once the
+    /// system has stabilised. A property that may read the network is skipped with a warning. After
+    /// stabilisation, `bound` and `postpone` no longer apply, and runs include the client requests
+    /// and crashed actors that each [`Liveness`] property specifies.
     ///
     /// This check tracks the history and the crashed actors, and explores every delivery order. It
     /// can therefore cost several times as much as the liveness check. It can use subsumption only
@@ -440,9 +440,9 @@ where
     /// `.interchangeable_by(0..3, |it| it.state(|state, to| state.renamed(to)))`.
     ///
     /// The search uses at most 720 permutations, and checks that steps and properties are symmetric
-    /// under them. If it finds an asymmetry, it reports it and runs again without symmetry. Some
+    /// under them. If not, the search reports the asymmetry and restarts without symmetry. Some
     /// predicates, such as liveness goals and `always`, read all actors at once. In a large search
-    /// with more than six permutations, their symmetry is only sampled, and the report says so.
+    /// with more than six permutations, the symmetry check only samples these, as the report notes.
     ///
     /// # Panics
     ///

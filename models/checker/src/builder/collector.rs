@@ -18,8 +18,8 @@ const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the indexes of the liveness properties to measure. Filters their `downs` (the tolerated
-/// sets of crashed actors) by size. The size is `settings.down`, or by default the largest.
+/// Returns the indexes of the liveness properties to measure. Each property's `downs` lists sets of
+/// actors that may crash. Keeps only the sets of size `settings.down` (default: the largest size).
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -157,8 +157,8 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // A distribution is empty if no run had to wait for the goal. Keep a property's empty
-        // distributions only if it has no others, or if the user set `settings.from`.
+        // Drop the empty distributions, in which no run had to wait for the goal. A liveness
+        // property is exempt if all its distributions are empty, or if `settings.from` is set.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }
@@ -213,10 +213,10 @@ impl<'a> Collector<'a> {
             .add(title, is_violation, &course.moments)
     }
 
-    /// Runs every seed, and returns `(seed, wait)` for each run that had to wait for its goal.
+    /// Simulates one run per seed. Returns `(seed, wait)` for each run that waited for its goal.
     ///
     /// Most runs stop early, once the goal has held for a while. A few continue to the time limit.
-    /// If the goal turns false again in one of those, every seed is rerun without stopping early.
+    /// If such a run reaches the goal and then loses it, all seeds are rerun to the time limit.
     fn run_all(&mut self, trial: &mut Trial<'a>) -> Result<Vec<(u64, Wait)>, String> {
         let seeds = Vec::from_iter(
             (0..self.settings.runs).map(|it| self.settings.seed.wrapping_add(it.into())),

@@ -50,8 +50,8 @@ impl<M: Checkable> Check<M> {
         let repeated = cycles.flatten().collect_vec();
         let remedy = match (&self.actors, self.default_strength) {
             _ if self.phases.is_some() => return Vec::new(),
-            // The counterexample stutters forever. All actions except faults are already fair, so
-            // more fairness would not help and there is no advice to give.
+            // The counterexample ends by stuttering forever. Do not suggest more fairness, because
+            // every action except a fault is already fair.
             (Some(_), Some(_)) if repeated.is_empty() => return note,
             (Some(_), Some(Strength::Strong)) => "`ModelCheck::fairness`",
             (Some(_), _) => "`ModelCheck::with_strong_fairness` or `ModelCheck::fairness`",
@@ -79,8 +79,8 @@ impl<M: Checkable> Check<M> {
             if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
                 property.kind = kind;
             }
-            // An `eventually` property is vacuous only if the model has no states. As in
-            // Stateright, it passes normally if its goal holds in every initial state.
+            // Follow Stateright: an `eventually` property is not vacuous just because its goal
+            // holds initially. It is vacuous only if the model has no states.
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
             if property.name == SYMMETRIC {
                 (property.kind, property.vacuous) = ("reduction", false);
@@ -111,8 +111,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds a qualifier, such as "before stabilisation", to each safety property that holds and to
-    /// each reachability property that has no example.
+    /// Notes which phases were searched, such as "before stabilisation". Only two verdicts get this
+    /// note: a safety property holds, or a reachability property has no example.
     pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
         let Some(phases) = &self.phases else { return };
         let stabilises = report.has_liveness() || !throughout.is_empty();
@@ -255,8 +255,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property states that subsumption was sound. After `Stop::Decided`, mark it as
-        // true, because every other verdict then rests on a replayed example or counterexample.
+        // The last property states that subsumption was sound. After `Stop::Decided` it holds
+        // trivially, because every other property has a replayed example or counterexample.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

@@ -209,7 +209,7 @@ impl<M: Checkable> ModelCheck<M> {
     }
 
     /// Adds the invariant "no deadlock": each state satisfies `is_final` or has a step to another
-    /// state. If this builder came from [`actors`], message drops and crashes are not such steps.
+    /// state. A builder made by [`actors`] does not count message drops or crashes as steps.
     ///
     /// # Panics
     ///
@@ -229,8 +229,8 @@ impl<M: Checkable> ModelCheck<M> {
         check
     }
 
-    /// Adds a fairness assumption. For an `ActorModel`, it replaces the default fairness only for
-    /// the actions that it covers. For other models, it replaces the default entirely.
+    /// Adds a fairness assumption. In an `ActorModel`, actions outside the assumption keep their
+    /// default fairness. In other models, the default fairness no longer applies at all.
     pub fn fairness(mut self, fairness: Fairness<M>) -> Self {
         self.check.fairness.push(fairness);
         self
@@ -270,13 +270,13 @@ impl<M: Checkable> ModelCheck<M> {
         self.symmetry_fn(Representative::representative)
     }
 
-    /// Enables symmetry reduction, unless `--symmetry false` is given or a liveness property is
-    /// checked (symmetry can hide a cycle). The search treats states with the same `representative`
-    /// as one state, and uses one thread.
+    /// Enables symmetry reduction: states with the same `representative` count as one state, and
+    /// the search uses one thread. `--symmetry false` disables the reduction. So does checking a
+    /// liveness property, because symmetry can hide a cycle.
     ///
-    /// The checker adds a property that tests the symmetry. A state and its representative must
-    /// satisfy the same state properties and have equally many actions, and so must their
-    /// successors. This test detects many wrong symmetries, but not all.
+    /// The checker adds a property that detects many invalid symmetries, but not all. It tests that
+    /// a state and its representative satisfy the same state properties and have the same number of
+    /// actions. It applies the same test to their successors.
     pub fn symmetry_fn(mut self, representative: fn(&M::State) -> M::State) -> Self {
         self.check.representative = Some(representative);
         self

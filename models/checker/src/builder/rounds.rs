@@ -55,8 +55,8 @@ where
     }
 
     /// Searches one round (term, ballot or view) at a time, like `--rounds`. This scales to far
-    /// more rounds and actors. It checks only safety and reachability, and the model never
-    /// stabilises. Each property must declare [which state it reads](ModelCheck::invariant).
+    /// more rounds and actors. It checks only safety and reachability, in a fully asynchronous
+    /// model. Each property must declare [which state it reads](ModelCheck::invariant).
     ///
     /// The rounds must be [bounded](Self::bound), and history updates must commute across rounds.
     /// If a precondition fails, the checker names it and falls back to the subsumption search.

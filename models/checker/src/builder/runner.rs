@@ -87,8 +87,8 @@ pub struct Phases<M: Model> {
     pub has_durations: fn(&M) -> bool,
     /// Whether the actors give their timers durations, even if the check ignores the durations.
     pub sets_durations: fn(&M) -> bool,
-    /// Each property's name, and its kind as the user declared it. Reports show this kind, although
-    /// the property may be checked as another kind under partial synchrony.
+    /// Each property's name and declared kind, such as "eventually". Reports show the declared
+    /// kind, even if partial synchrony converts the property to another kind.
     pub kinds: Vec<(&'static str, &'static str)>,
 }
 
@@ -230,8 +230,8 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // The `skipped` properties are not checked after stabilisation. With `timed_from_start`,
-        // they were checked only in the initial state, so finding no witness proves nothing.
+        // With `timed_from_start`, the system stabilises at once. The `skipped` properties are not
+        // checked after that, so they are undecided unless a witness was found.
         let skipped = self
             .phases
             .iter()
@@ -278,8 +278,8 @@ impl<M: Checkable> Check<M> {
         }
         let mut defaults = match (self.default_strength, &self.actors) {
             (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // This default covers every action, so it would overlap with the user's assumptions. An
-            // action may belong to only one fairness class.
+            // Add this default only if the user declared no fairness. It covers every action, and
+            // an action may belong to only one fairness class.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -307,9 +307,9 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// Copies a partially synchronous model, or returns `None` for other models. The copy
-    /// stabilises only if `decides_liveness`. It may omit message loss if no property reads the
-    /// network.
+    /// Copies a partially synchronous model, or returns `None` for other models. The copy never
+    /// stabilises unless `decides_liveness` is true. If no property reads the network, the copy may
+    /// omit the actions that drop messages.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -476,8 +476,8 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // The search adds the property `deliveries_end`, which the web UI cannot list. If that
-            // property is violated or undecided, report the search as incomplete.
+            // An extra verdict means that the built-in property `DELIVERIES_END` is violated or
+            // undecided. The web UI cannot list that property, so report an incomplete search.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

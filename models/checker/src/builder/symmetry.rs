@@ -13,8 +13,8 @@ struct Symmetry<M: Checkable> {
     representative: Representative<M::State>,
 }
 
-/// Returns a property that checks the declared symmetry. The property tests transitions, because
-/// the states that the symmetry reduction skips appear only as targets of transitions.
+/// Returns a property that checks the declared symmetry. It is a step property, because a state
+/// property would never see the successors that symmetry reduction discards.
 pub fn is_symmetric<M: Checkable>(
     properties: Vec<Property<M>>,
     representative: Representative<M::State>,
@@ -46,9 +46,9 @@ impl<M: Checkable> Symmetry<M> {
 
     /// Checks that a state and its representative behave alike.
     ///
-    /// A successor of one matches a successor of the other if their representatives are equal.
-    /// Unmatched successors may still be symmetric (Stateright's representatives can differ if its
-    /// sort has ties), so the loop repeats the comparison on them.
+    /// The loop pairs up successors of the two states that have equal representatives. It then
+    /// repeats the comparison on the unpaired successors. Those may still be symmetric, because
+    /// ties in Stateright's sort can give symmetric states different representatives.
     fn agrees(&self, model: &M, state: &M::State) -> bool {
         let other = (self.representative)(state);
         if other == *state {

@@ -196,8 +196,8 @@ impl Undecided<'_> {
         let all = self.report.parameters.as_object().into_iter().flatten();
         let numbers = all.filter_map(|(name, value)| Some((name, Value::as_u64(value)?)));
         let is_raised = |name: &str, value| usual[name].as_u64().is_some_and(|it| it < value);
-        // Treat a parameter as a bound only if lowering it changes the printed bounds. Other
-        // parameters, such as a link's capacity, define the model's behaviour.
+        // Suggest lowering a parameter only if that changes the report's description of the bounds.
+        // Other parameters, such as a link's capacity, define the model's behaviour.
         let is_described = |name: &str, value: u64| {
             let mut lower = self.report.parameters.clone();
             lower[name] = (value - 1).into();

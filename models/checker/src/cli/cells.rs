@@ -41,7 +41,7 @@ pub struct Cells {
 }
 
 impl Cells {
-    /// Checks each cell (a combination of features). JSON output includes every report, whereas
+    /// Checks each combination of features in `cells`. JSON output includes every report, whereas
     /// text output shows only the problems.
     pub fn check(
         line: &CommandLine,
@@ -185,8 +185,8 @@ impl Cells {
     }
 }
 
-/// Whether the checker refused to decide a liveness property. A refusal has a `reason`. A search
-/// that merely ran out of time or memory gives none.
+/// True if the checker declined to decide a liveness property. A search that ran out of time or
+/// memory also leaves the property undecided, but its `reason` is empty.
 fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }

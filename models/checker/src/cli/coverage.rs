@@ -1,5 +1,5 @@
-//! Implements `coverage`, which prints the combinations of features and faults that are checked. It
-//! can also generate instances to cover them.
+//! The `coverage` command prints which combinations of features and faults are checked. It can also
+//! generate instances for the unchecked combinations.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

@@ -39,8 +39,8 @@ pub fn run(
         let parameters = arguments::parameters(matches, entry, subject, flags)?;
         Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
     };
-    // With `--stateright`, try the model's `ActorModel` instance first. The user did not name that
-    // instance, so fall back silently if it fails to open.
+    // With `--stateright`, prefer the instance that is built on `ActorModel`. If it fails to open,
+    // fall back to `asked` silently, because the user never named an instance.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
     note_flags_of_check(entry, &opened, matches)?;

@@ -127,8 +127,7 @@ impl<'a> Printer<'a> {
         print(&format!("Instances of {}:\n{table}\n", self.entry.name()));
     }
 
-    /// Prints a table with one row per pair of property and verdict. Each row says which instances
-    /// have that verdict.
+    /// Prints one table row per `(property, verdict)`, with the instances that gave that verdict.
     pub fn properties(&self, reports: &[Report]) {
         let all = || {
             let reports = reports.iter();

@@ -18,8 +18,8 @@ fn catalogue(line: &CommandLine) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-/// This process's share of a run. Without `--shard`, the share is the whole run, and `begin` and
-/// `end` print nothing.
+/// The share of the work that `--shard` assigns to this process. Without that flag, this process
+/// does all the work, and the methods `begin` and `end` print nothing.
 pub struct Part {
     header: Option<Header>,
     format: Format,

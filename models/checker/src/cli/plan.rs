@@ -23,8 +23,8 @@ pub struct Planned<'a> {
     pub flags: ArgMatches,
     /// The names of the properties to check; `None` for all.
     pub properties: Option<Vec<&'static str>>,
-    /// Whether the instance is a cell of the feature coverage matrix, which `--deep` adds. Cells
-    /// come last in a plan.
+    /// True if the instance tests one feature combination (a cell of the coverage matrix). `--deep`
+    /// adds these instances at the end of the plan.
     pub is_cell: bool,
 }
 

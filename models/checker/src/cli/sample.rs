@@ -147,7 +147,7 @@ impl SampleFlags {
     ///
     /// # Errors
     ///
-    /// If a setting is invalid, or the plot or the address is unusable.
+    /// If a setting is invalid, the plot cannot be written, or the server cannot use its address.
     pub fn run(
         &self,
         format: Format,

@@ -59,8 +59,8 @@ impl Display for Shard {
 }
 
 impl Shard {
-    /// How many of `total` units belong to the first `shards` shards. Earlier shards get the
-    /// remainder, as in round-robin assignment.
+    /// Splits `total` work items evenly, and returns how many the first `shards` shards get
+    /// together. If there is a remainder, the earliest shards get one extra item each.
     fn share_of_first(self, shards: u32, total: u64) -> u64 {
         let (shards, count) = (u64::from(shards), u64::from(self.count));
         total / count * shards + (total % count).min(shards)

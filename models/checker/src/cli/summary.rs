@@ -24,14 +24,12 @@ pub struct Judged<'a> {
     pub headline: Headline,
     pub kind: &'static str,
     pub shown: Shown,
-    /// The exhaustively searched instance whose bounds the summary shows. It is set only if the
-    /// property holds.
+    /// The instance whose bounds are printed with the verdict. `None` unless the property holds.
     example: Option<&'a Report>,
 }
 
 impl<'a> Judged<'a> {
-    /// Combines the verdicts on `headline` from `reports`. Returns `None` if no report has the
-    /// property.
+    /// Combines the verdicts that `reports` give for the property `headline`, if there are any.
     pub fn of(headline: Headline, reports: &'a [Report]) -> Option<Self> {
         let is_named = |report: &&Report| {
             (headline.instance).is_none_or(|instance| instance == report.instance)
@@ -128,8 +126,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // `name_width` is set if some model has a one-line summary. In that case, omit the blank line
-    // after each model, so that all summaries fit on one screen.
+    // Print a blank line after the model only if no model has a one-line summary (`name_width` is
+    // `None`). One-line summaries are meant to fit the whole output on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),

@@ -1,5 +1,5 @@
-//! Runs a short swarm test at the end of the default run. A *swarm* is a set of random walks, each
-//! with a random subset of the model's features.
+//! Runs a short swarm test after the default checks. A *swarm* is a set of random walks, each with
+//! a random subset of the model's features.
 
 use std::ops::ControlFlow;
 use std::time::Instant;
@@ -56,8 +56,8 @@ impl<'a> ShortSwarm<'a> {
         Ok(swarm)
     }
 
-    /// Runs one batch of walks in this process. The reported range of seeds starts at 0, so the
-    /// walks with seeds below `first_seed` must already have passed.
+    /// Runs one batch of walks in this process. All seeds below `first_seed` must already have
+    /// passed, because the result claims to cover every seed from 0.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -106,9 +106,9 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// Adds the next batch to the totals. `passed` holds the child process's state counts, or
-    /// `None` if the child failed. A failed batch is rerun in this process, because building its
-    /// report needs the model.
+    /// Adds the next batch of walks, which a child process ran, to the totals. `passed` holds the
+    /// state counts, or `None` if the child failed. This process then reruns the batch, because it
+    /// needs the model to build the report.
     fn add_batch(
         &mut self,
         passed: Option<child::States>,

@@ -178,8 +178,8 @@ fn without_flags(line: &CommandLine, command: Command, search_flags: &[Arg]) -> 
     command.args(hidden)
 }
 
-/// Whether `command` rejects the search flag `flag`. Do not call this for `check`, `mutants` or
-/// `simulate`.
+/// Whether `command` rejects `flag`, a search option such as `--threads`. `command` must not be
+/// `check`, `mutants` or `simulate`.
 pub fn is_refused(line: &CommandLine, flag: &Arg, command: &str) -> bool {
     match (command, flag.get_id().as_str()) {
         ("list", "verbose") => false,

@@ -1,8 +1,8 @@
 //! Finds the actions that a bound disables.
 //!
-//! A model does not say why an action is missing. This module therefore changes one parameter at a
-//! time, replays the run, and compares the enabled actions. This method works for any model, and
-//! shows that the suggested value enables the action.
+//! A model does not say why an action is disabled. This module therefore changes one parameter at a
+//! time, replays the run, and compares the enabled actions. This works for every model, and
+//! confirms that the parameter's new value enables the action.
 
 use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -75,8 +75,8 @@ impl Change {
     }
 }
 
-/// Tries changing each parameter of the selected model, and returns the valid variants. Numeric
-/// parameters come first, because most bounds are numbers.
+/// Returns the valid models that result from changing each parameter of `selection`. Those with the
+/// fewest changes come first. Ties favour numeric parameters, because most bounds are numbers.
 pub fn relaxations(entry: &dyn Entry, selection: &Selection) -> Vec<Relaxed> {
     let changes = parameters(entry, selection);
     let (numbers, choices): (Vec<Change>, Vec<Change>) =
@@ -138,8 +138,8 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // Ignore client requests that a non-numeric option enables. Such an option selects
-                // another scenario, so it does not count as a bound.
+                // A non-numeric parameter that enables a client request selects another scenario.
+                // Do not report that parameter as a bound on the request.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });

@@ -7,8 +7,7 @@ use std::net::IpAddr;
 
 use super::http::Request;
 
-/// The hosts under which the Explorer may be reached. Ports are ignored, because a tunnel may
-/// change them.
+/// The host names that the Explorer accepts. Ports are ignored, because a tunnel may change them.
 #[derive(Debug)]
 pub struct Hosts {
     listening: IpAddr,

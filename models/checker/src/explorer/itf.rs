@@ -100,8 +100,8 @@ impl Opened {
         let Ok(mut states) = self.itf_states(&twice) else {
             return false;
         };
-        // The first iteration is entered by an action from outside the cycle. Overwrite that
-        // action, so that it does not affect the comparison.
+        // Each state records the action that led to it. For `states[start]`, that action is outside
+        // the cycle, so overwrite it before comparing the two iterations.
         states[start][ACTION_TAKEN] = states[end][ACTION_TAKEN].clone();
         let mut states: Vec<Json> = states.into_iter().map(Json::from).collect();
         states.iter_mut().for_each(sort_unordered);

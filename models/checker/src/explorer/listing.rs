@@ -31,8 +31,8 @@ pub fn listed(model: &dyn Entry) -> Value {
     })
 }
 
-/// Returns the front-page card of `model`. The card links to free play, the mode without bounds, if
-/// the model supports it.
+/// Returns the card for `model` on the Explorer's front page. If the model supports free play
+/// (exploring without bounds), the card links to that mode.
 pub fn card(model: &dyn Entry) -> Value {
     let tours = model.tours().into_iter().map(|tour| {
         let texts = tour.runs.iter().flat_map(|run| &run.texts);

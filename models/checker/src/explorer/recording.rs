@@ -43,8 +43,8 @@ impl RecordedPage {
     ) -> Result<(), NoSuchRun> {
         let (titles, exhibit) = (Titles::of(Some(entry)), &opened.exhibit);
         let (mut run, mut scenes) = (exhibit.run(numbers)?, exhibit.scenes(numbers)?);
-        // A static page cannot branch off the recorded run, so drop the enabled actions. Keep only
-        // the deliveries, which the picture of the cluster needs.
+        // A static page cannot branch off the recorded run, so drop all enabled actions except
+        // deliveries. The picture of the cluster needs those.
         for (state, picture) in run.states.iter_mut().zip(&mut scenes) {
             let all = state.next.drain(..).zip(picture.interventions.drain(..));
             let deliveries = all.filter(|(next, _)| next.action.kind == ActionKind::Delivery);

@@ -1,7 +1,7 @@
-//! Chooses the random steps of the Play button.
+//! Chooses random steps for the Explorer's Play button.
 //!
-//! A uniform choice makes no progress, because timers then fire about as often as messages arrive.
-//! The scheduler first draws a class of actions by weight, and then one action of that class.
+//! The scheduler draws a class of actions by weight, then one action of that class. A uniform
+//! choice would stall the protocol, because timers would fire about as often as messages arrive.
 
 use fastrand::Rng;
 use itertools::Itertools;
@@ -85,8 +85,8 @@ impl Scheduler<'_> {
         let weighted = weighted.collect_vec();
         let class = match weighted.iter().map(|(_, weight)| weight).sum() {
             0 if self.is_free && self.exhibit.typed.limit(state).is_some() => return None,
-            // All enabled classes have weight 0, so fall back to a disruption. It may be the only
-            // way forward, for example by aborting a stalled transaction.
+            // All enabled classes have weight 0. Try a `Disruption` anyway, because progress may
+            // depend on one, such as the abort of a stalled transaction.
             0 => Class::Disruption,
             total => {
                 let (drawn, mut sum) = (self.random.u32(..total), 0);
@@ -155,8 +155,8 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether this step newly violates a safety property. Free play (`is_free`) ignores expected
-    /// violations, because a weakly consistent object violates a dozen guarantees by design.
+    /// Whether this step newly violates a safety property. If `is_free`, skips the properties that
+    /// are expected to fail, because a weakly consistent object violates a dozen of them by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

@@ -311,8 +311,8 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
 
 /// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // Liveness depends on the steps before `from`, which the response omits. So require
-    // `play=free`, the mode without model bounds or liveness properties.
+    // Liveness properties depend on the steps before `from`, which the response omits. So require
+    // `play=free`, because that mode has no liveness properties.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,
@@ -362,8 +362,8 @@ fn diagram(
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
     let from = parsed(query, "from", "a number of steps")?;
-    // Ignore `from` unless the query has `play=free`. In the default mode, a model may be unable to
-    // draw a run that starts in a non-initial state.
+    // `from` is the first step to draw. It applies only with `play=free`, because in the default
+    // mode some models can draw a run only from its initial state.
     let diagram = match from.filter(|_| exhibition.free.is_some()) {
         Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
         None => exhibit.diagram(numbers, width, colours)?,

@@ -69,13 +69,13 @@ impl Site {
 
     /// Serves `first` until the process ends. The user can also open any model in `models`.
     ///
-    /// Requests with a foreign `Host` or `Origin` are refused.
+    /// Checks the `Host` and `Origin` headers, to block DNS rebinding and cross-site requests.
     pub fn serve(self, first: Opened, models: &'static [&'static dyn Entry]) -> ! {
         self.serve_with(first, models, ServerSettings::default())
     }
 
-    /// Serves Stateright's own Explorer of a model until the process ends. The first request starts
-    /// Quorate's search, which supplies the verdicts.
+    /// Serves `model` in Stateright's web UI until the process ends. The verdicts come from
+    /// Quorate's search, which starts on the first HTTP request.
     pub fn serve_stateright(self, model: Opened) -> ! {
         self.serve_stateright_within(model, &Options::default())
     }

@@ -92,8 +92,8 @@ impl StateGraph {
         Some(graph)
     }
 
-    /// Builds the graph of a run's last few states (`end`) and of the nearest successors of its
-    /// final state. `numbers` encodes the whole run.
+    /// Builds the graph around a run's final state: the last few steps (`end`), plus the nearest
+    /// successors. `numbers` is the whole run, encoded as action indices.
     pub fn around(exhibit: &Exhibit, end: &Run<ErasedModel>, numbers: &RunNumbers) -> Self {
         let mut graph = Self {
             nodes_max: NEARBY_MAX,

@@ -6,8 +6,7 @@ use crate::reports::listed::UsageError;
 use crate::reports::tours::{Stop, Tour};
 
 impl Tour {
-    /// Replays the tour on the model `entry`, and returns the states that have commentary, in
-    /// order.
+    /// Replays the tour on the model of `entry`. Returns each state that has commentary, in order.
     ///
     /// # Errors
     ///

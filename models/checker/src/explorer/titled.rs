@@ -1,4 +1,4 @@
-//! Adds titles to the Explorer's JSON. People read the titles, and programs match on the names.
+//! Adds human-readable titles to the Explorer's JSON, next to the names that programs rely on.
 //!
 //! The public structs cannot gain fields without breaking their users, so these types wrap them.
 

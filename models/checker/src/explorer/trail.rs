@@ -14,8 +14,8 @@ use crate::search::erased::ErasedModel;
 pub struct Trail(Mutex<Option<(RunNumbers, Run<ErasedModel>)>>);
 
 impl Trail {
-    /// Replays the run that `numbers` encodes, and omits its first `from` steps. If the run has
-    /// fewer steps, only its last state is returned. `numbers.cycle` is ignored.
+    /// Replays the run that `numbers` encodes, and returns the part after the first `from` steps.
+    /// If `from` is past the end, returns only the last state. Ignores `numbers.cycle`.
     pub fn follow(
         &self,
         exhibit: &Exhibit,

@@ -71,8 +71,8 @@ impl FlagList {
     }
 }
 
-/// Turns the model's validation message `why` into a usage error. `why` may mention flags that come
-/// from the instance and not from the user. The error then lists their values first.
+/// Turns the model's validation message `why` into a usage error. If `why` names flags that the
+/// user did not pass, the error first lists the instance's values for those flags.
 pub(super) fn conflict(
     entry: &dyn Entry,
     (instance, parameters): (&str, Value),

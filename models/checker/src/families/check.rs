@@ -39,15 +39,15 @@ pub trait AnyModel {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether some run uses all the given features and faults. Each `Sign` detects one of them.
-    /// Returns `None` if the search reaches the state limit before it can decide.
+    /// Whether a single run matches all of `_signs`, each of which detects a feature or a fault.
+    /// Returns `None` if the search reaches `_states_max` before it can decide.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
     }
 
-    /// Whether the environment and the selected properties allow subsumption. Subsumption skips a
-    /// state if a visited state differs from it only by having more messages.
+    /// Whether the environment and the selected properties allow subsumption. This reduction skips
+    /// a state `s` if some visited state equals `s` plus extra messages in flight.
     #[doc(hidden)]
     fn allows_subsumption(&self, _settings: &Settings<'_>) -> bool {
         false
@@ -170,8 +170,8 @@ where
     }
 }
 
-/// Checks a model's properties. `describe` formats a run for the report. With Quorate's engine,
-/// also calls `finally` on the model and the finished search, and returns that call's result.
+/// Checks a model's properties. `describe` formats a run for the report. If `engine` is
+/// `Engine::Quorate`, the callback `finally` runs after the search, and its result is returned too.
 #[doc(hidden)]
 pub fn check_and<M, T>(
     named: Named,

@@ -179,8 +179,8 @@ pub trait Entry: Sync {
         Vec::new()
     }
 
-    /// Looks for a violation of `mutant.breaks` in `mutant.instance`, modified by `flags`. The
-    /// flags are written as on the command line.
+    /// Searches for a violation of the property `mutant.breaks`. `flags`, in command-line syntax,
+    /// override the parameters of `mutant.instance`.
     ///
     /// # Errors
     ///
@@ -197,8 +197,8 @@ pub trait Entry: Sync {
         Err(UsageError(why))
     }
 
-    /// The parameters with which [`open`](Self::open) would build the model, as a JSON object. If
-    /// this is `None`, the Explorer does not offer to change them.
+    /// Returns the model parameters that [`open`](Self::open) would use, as a JSON object. If the
+    /// result is `None`, the user cannot edit parameters in the Explorer.
     fn parameters(&self, _subject: Subject<'_>, _flags: &ArgMatches) -> Option<Value> {
         None
     }

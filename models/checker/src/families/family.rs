@@ -63,9 +63,9 @@ pub trait Family: Sync {
     /// Builds the model. The parameters have passed [`validate`](Self::validate).
     fn model(parameters: &Self::Parameters) -> Box<dyn AnyModel>;
 
-    /// Returns alternative sets of flags for `check --liveness`. If the model has no liveness
-    /// property with `_parameters`, the check adds the first set that enables one. The user's flags
-    /// take precedence.
+    /// Returns candidate flag sets for `check --liveness`. If `_parameters` enable no liveness
+    /// property, the check adds the first flag set that does enable one. The user's flags override
+    /// the added flags.
     ///
     /// Every flag needs a value. `_parameters` has not been validated yet.
     fn liveness_assumptions(_parameters: &Self::Parameters) -> Vec<String> {
@@ -100,17 +100,17 @@ pub trait Family: Sync {
     const TOURS: &'static str = "";
 
     /// Configures swarm testing: random walks, each with a random subset of the model's features.
-    /// The default run takes a few walks, and `simulate --swarm` takes more. Empty to disable.
+    /// A default check takes a few walks, and `simulate --swarm` takes more. Empty to disable.
     ///
-    /// Every flag needs a value, and a later value replaces an earlier one. Every combination must
-    /// be valid in the default instance. Lines that begin with `#` are comments.
+    /// Every flag needs a value, and a later value replaces an earlier one. The default instance
+    /// must accept every combination of the options. Lines that begin with `#` are comments.
     ///
     /// ```text
     /// always: --servers 5 --terms 8
     /// # Half of the walks get one of these options.
     /// sometimes: --crashes 3 | --crashes 3 --disk buffered
     /// never: --symmetry
-    /// # A reachability property. The default run fails unless one of its walks has a witness.
+    /// # A reachability property. A default check fails unless some walk satisfies it.
     /// reaches: a log entry is overwritten
     /// ```
     const SWARM: &'static str = "";
@@ -137,29 +137,28 @@ pub trait Family: Sync {
     ///   base. If two features set a numeric flag, the larger value applies. If they disagree on
     ///   another flag, they exclude each other.
     /// * `… => PREDICATE PREDICATE`: The feature occurs in a run if each predicate accepts some
-    ///   step. `Application::recognises` defines predicates over a step's action and events.
-    ///   Without a predicate, `Application::exercises` decides from the process's states. The
-    ///   environment recognises its faults.
+    ///   step. Predicates for faults are built in, and `Application::recognises` defines the rest.
+    ///   If no predicate is given, `Application::exercises` detects the feature from a process's
+    ///   states before and after a step.
     /// * `… | TEXT | TEXT`: For a plain Stateright model: the feature occurs in a run if each text
     ///   is in the description of some step.
     /// * `size NAME: FLAGS`: Larger bounds. The generator uses the first size at which a cell's
     ///   features occur together.
     /// * `liveness: FLAGS`: The assumptions under which liveness is guaranteed.
-    /// * `when NAME,NAME: FLAGS`: Flags that replace the others in combinations with all these
-    ///   names.
-    /// * `never NAME,NAME: REASON`: Combinations with all these names have no instance.
+    /// * `when NAME,NAME: FLAGS`: If a combination includes all the named features and faults,
+    ///   these flags override its other flags.
+    /// * `never NAME,NAME: REASON`: Skips each combination that includes all these names.
     /// * `symmetry: FLAGS`, `deep: FLAGS`: The flags for symmetry reduction, and the bounds of
     ///   `--deep`.
     /// * `deep instances: NAME NAME`: The `instances()` that `--deep` adds. Quorate's own
     ///   models mark them in `instances.txt` instead.
     /// * `subsumption instances: NAME`, `merging instances: NAME`: The `instances()` that use
     ///   these searches.
-    /// * `search: subsumption`: The search of the generated instances. By default it is the full
-    ///   search.
-    /// * `states per instance: COUNT`: The state limit of a generated default instance. An instance
-    ///   for a required cell (one feature, or two for fault-free safety) may have triple that.
-    /// * `states per column: COUNT`: The state budget for optional cells. Each fault has one such
-    ///   budget for safety and one for liveness.
+    /// * `search: subsumption`: The algorithm for generated instances (default: the full search).
+    /// * `states per instance: COUNT`: The state limit of a generated default instance. The limit
+    ///   triples for *required* cells: those with one feature, and fault-free safety checks of two.
+    /// * `states per column: COUNT`: The total state budget for cells that are not required. Each
+    ///   fault has one such budget for safety and one for liveness.
     /// * `unused FLAGS: REASON`: Flags that are not features.
     const FEATURES: &'static str = "";
 
@@ -176,8 +175,8 @@ pub trait Family: Sync {
     /// Whether `tables` includes the verdicts, so that `check MODEL` omits its list of properties.
     const TABULATES_REFUTED: bool = false;
 
-    /// The titles, bounds and highlighted properties that reports show. By default, they show the
-    /// raw names and parameters.
+    /// The titles, bounds and highlighted properties to show in reports. The default uses the raw
+    /// property names and parameters.
     fn presentation() -> Presentation {
         Presentation::default()
     }
@@ -201,8 +200,8 @@ fn choose<F: Family>(
     Ok(chosen)
 }
 
-/// Like [`choose`], but for flags that the user gave. If they conflict with the instance's own
-/// flags, the error lists the instance's values.
+/// Like [`choose`], but with a more detailed error. If the user's `flags` conflict with the
+/// instance's parameters, the error lists those parameters' values.
 fn choose_for_user<F: Family>(
     family: &F,
     name: &str,
@@ -240,8 +239,8 @@ impl<P: Serialize> Chosen<P> {
     }
 }
 
-/// Selects the search algorithm. The user's choice overrides the instance's declared algorithm. An
-/// unmodified instance defaults to the full search, to reproduce its recorded state count.
+/// Selects the search algorithm: the user's choice, or else the one declared for the instance. With
+/// neither, an unmodified instance gets the full search, to reproduce its recorded state count.
 fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);
@@ -258,7 +257,8 @@ fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Sear
 /// Turns on symmetry reduction if the user has changed the instance's parameters and
 /// `allows_subsumption` is true. An explicit symmetry flag takes precedence.
 ///
-/// Symmetry reduction skips liveness properties, but `allows_subsumption` implies there are none.
+/// `allows_subsumption` accepts a liveness property only under partial synchrony. There, the
+/// subsumption search can check liveness even with symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut Chosen<F::Parameters>,
@@ -512,8 +512,6 @@ impl<F: Family> Entry for F {
     }
 }
 
-/// Returns the `FixedInstance` of `entry` if it is called `name`. Fails if the user also gave
-/// parameter flags, because a fixed instance accepts none.
 fn fixed_named(
     entry: &dyn Entry,
     name: &str,

@@ -133,10 +133,10 @@ fn with_optional_true(flag: Arg) -> Arg {
     }
 }
 
-/// Parses a list of instances. Each begins with a line `NAME: PURPOSE`. The indented lines below it
-/// have flags that override the default parameters. An instance with `*` after its name is checked
-/// only on request. A line that begins with `#` is a comment. Words in parentheses after a name are
-/// ignored.
+/// Parses a list of instances. Each begins with a line `NAME: PURPOSE`. Indented lines follow, with
+/// flags that override the default parameters. An instance with `*` after its name is checked only
+/// on request. A line that begins with `#` is a comment. This function skips markers such as
+/// `(deep)` after a name.
 ///
 /// ```text
 /// # Elections alone

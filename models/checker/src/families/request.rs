@@ -1,4 +1,4 @@
-//! All searches and random walks of instances and mutants go through [`run`].
+//! Provides [`run`], the entry point for every search or random walk of an instance or a mutant.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -96,8 +96,8 @@ pub struct Report {
     pub symmetry: Option<String>,
     /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.
     pub rounds: Option<String>,
-    /// If the search stopped because the state space looks infinite, these lines show a run and the
-    /// parts of the state that keep growing.
+    /// Lines that show a run and name the growing parts of its state. Empty unless the search
+    /// stopped because the state space looks infinite.
     pub growth: Vec<String>,
     /// The number of steps in the counterexample to `Request::target`.
     steps: Option<usize>,
@@ -223,8 +223,8 @@ impl Report {
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            // A finished search leaves the property undecided if a run hit a bound of the model or
-            // if a reduction failed its soundness check. `reason` is then non-empty.
+            // Even a finished search is incomplete if a run hit a bound of the model, or if a
+            // reduction failed its soundness check. `holds` is then `None`, and `reason` says why.
             complete: (holds.is_some() || reason.is_empty())
                 && matches!(
                     self.stop,

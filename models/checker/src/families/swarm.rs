@@ -48,7 +48,7 @@ fn flags(declaration: &str, seed: u64) -> String {
 }
 
 /// Runs random walks, each with a random subset of features. Returns a report and the number of
-/// walks. The report describes the first walk with a violation, or else sums all walks.
+/// walks. The report describes the first failed walk. If none fails, it gives totals for all walks.
 ///
 /// # Errors
 ///

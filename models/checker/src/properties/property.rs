@@ -242,9 +242,9 @@ pub struct Property<M: Model> {
     pub condition: Condition<M>,
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// True in the states where a model bound (such as a maximum term) disables a protocol step. A
-    /// liveness property is undecided, not violated, if every counterexample has such a state in
-    /// its cycle. Other properties ignore this field.
+    /// True in the states where a bound, such as a maximum term, disables a protocol step. If the
+    /// cycle of every counterexample contains such a state, the property is reported as undecided.
+    /// Only liveness properties use this field.
     pub bound: Option<OnState<M>>,
 }
 
@@ -310,8 +310,8 @@ pub struct Fairness<M: Model> {
     pub name: &'static str,
     /// Whether the fairness is weak or strong.
     pub strength: Strength,
-    /// Maps an action to the number of its class, or to `None` if this assumption does not cover
-    /// it. If several assumptions cover an action, only the first applies.
+    /// Returns an action's class number, or `None` if this assumption does not cover the action. If
+    /// several assumptions cover an action, only the first applies.
     pub class: ClassOf<M>,
 }
 
@@ -380,8 +380,8 @@ impl<M: Model> Claimed<M> {
         (&self.model, &self.properties, &self.fairness)
     }
 
-    /// Keeps the properties in `names` and the soundness check of the state-space reduction
-    /// (`SAME_STEPS`). If `names` is `None`, keeps every property.
+    /// Keeps only the properties in `names`, plus `SAME_STEPS`, which checks that the state-space
+    /// reduction is sound. If `names` is `None`, keeps every property.
     #[doc(hidden)]
     pub fn select(&mut self, names: Option<&[&str]>) {
         let Some(names) = names else {

@@ -36,8 +36,8 @@ pub enum End {
     Time,
     /// The search was interrupted.
     Interrupted,
-    /// Every state within the model's boundary has been visited. The number says how often the
-    /// boundary excluded a state.
+    /// Every state within the model's boundary and the depth limit has been visited. The field
+    /// counts how often a state was cut off.
     Boundary(usize),
     /// The model's own code panicked: see [`Exploration::panic`].
     Panicked,
@@ -68,8 +68,8 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the model panicked. `None` if the panic came before the
     /// first state was built, or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action that was being executed, or whose step or next state was being checked. `None` if
-    /// the panic came from checking the last state of `run` or from listing that state's actions.
+    /// The action that the search was executing or checking. Checking an action includes its next
+    /// state. `None` if the search was checking the last state of `run`, or listing its actions.
     pub action: Option<M::Action>,
 }
 

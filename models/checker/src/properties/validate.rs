@@ -1,8 +1,8 @@
-//! Replays each example or counterexample before it is reported, sharing no code with the search.
+//! Replays each example or counterexample before it is reported. Shares no code with the search.
 //!
 //! The check compares whole states rather than fingerprints, and derives fairness from the model's
-//! actions. As in TLA+, a step from `s` to `t` counts for a fairness class if any action of that
-//! class leads from `s` to `t`.
+//! actions. As in TLA+, fairness applies to a *class* (set) of actions. A step from `s` to `t`
+//! belongs to a class if some action in the class leads from `s` to `t`.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
 //! Records how a search ended and which reduction it used.
 //!
 //! [`CheckReport`](super::report::CheckReport) stores these facts only as text, because a new field
-//! would break its public API. If a caller has only a `CheckReport`, the `of_released` functions
-//! parse the facts back from that text. Quorate's own checks pass the typed values.
+//! would break its public API. The `of_released` functions parse that text, for callers that have
+//! only a `CheckReport`. Quorate's own checks use this module's types directly.
 
 use std::fmt::{self, Display};
 
@@ -66,8 +66,8 @@ impl Display for Stop {
     }
 }
 
-/// Describes a search that used subsumption. Such a search skips a state if another state differs
-/// from it only by having more messages.
+/// Describes a search that used subsumption. Such a search skips state A if some state B equals A
+/// except that B has additional messages in flight.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Subsumption {
     /// The number of distinct states, ignoring the messages in flight.
@@ -76,8 +76,8 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// A report records the use of subsumption as a pseudo-property with one of these names. The
-    /// array is indexed by `is_merged`.
+    /// A report records the use of subsumption as an extra entry in its list of properties. That
+    /// entry's name is `NAMES[is_merged]`.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",

@@ -22,8 +22,8 @@ fn without_network(state: &[String]) -> impl Iterator<Item = &[String]> {
     parts(state).filter(|part| !part[0].starts_with(NETWORK))
 }
 
-/// Returns the report lines that explain a counterexample. Returns none for an invariant, because
-/// only the model knows which parts of the final state the invariant reads.
+/// Returns the report lines that explain a counterexample. The list is empty for an invariant,
+/// because the checker cannot tell which parts of the state an invariant reads.
 pub(super) fn of<M: Model>(
     model: &M,
     property: &Property<M>,
@@ -55,8 +55,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // Avoid printing the final state twice. `of_cycle` lists it if the run ends by stuttering, and
-    // the report prints it if the property was expected to hold.
+    // If the run ends by stuttering, `of_cycle` prints the final state. Skip that for an unexpected
+    // violation, because the report already shows the state.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

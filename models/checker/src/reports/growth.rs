@@ -45,8 +45,8 @@ fn actions(run: &RunReport) -> Vec<String> {
     .collect()
 }
 
-/// Lists each growing part of the state, with one value from mid-run and its newest value. A part
-/// is identified across states by the first column of its printed form.
+/// Describes each part of the state that keeps taking new values, with its middle and last values.
+/// Parts of different states are matched by their printed label (the text before two spaces).
 fn growing(run: &RunReport) -> Vec<String> {
     let states = (0..=run.steps.len()).map(|steps| (steps, run.state(steps)));
     let all = states.flat_map(|(steps, state)| {

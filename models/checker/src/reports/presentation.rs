@@ -29,22 +29,22 @@ pub struct Presentation {
     /// title is on the next line, indented. Lines that begin with `#` are comments.
     pub titles: &'static str,
     /// Explanations of the expected violations, one sentence each, in the same format as `titles`.
-    /// A sentence may span several indented lines. A lookup tries the keys `MODEL: PROPERTY`,
-    /// `PROPERTY` and `MODEL`, in that order.
+    /// A sentence may span several indented lines. The line above it is `MODEL: PROPERTY`,
+    /// `PROPERTY` or `MODEL`. If several of these forms match, they take precedence in that order.
     pub reasons: &'static str,
-    /// The properties that the summary highlights. With fewer than two, the model gets only one
-    /// line in the summary.
+    /// The properties that the summary highlights. A model with fewer than two headlines gets a
+    /// one-line summary.
     pub headlines: Vec<Headline>,
-    /// A summary line that several models share. It is printed once, after the last of them. That
-    /// model supplies the printed bounds, and must have at least two `headlines`.
+    /// A summary line that several models share. It is printed once, after the last of those
+    /// models, and only if that model has at least two `headlines`.
     ///
-    /// The text may contain two placeholders. `{models}` becomes the models with the worst verdict,
-    /// and `{program}` becomes the program's name.
+    /// In the text, `{program}` becomes the program's name, and `{models}` becomes the list of
+    /// models with the worst verdict. The line shows the bounds of the last model in that list.
     pub shared: Option<Headline>,
     /// Describes the bounds of an instance, given its parameters. The default lists all parameters.
     pub bounds: fn(&Value) -> String,
-    /// Like `bounds`, but describes only the main bounds, for the summary. The slice has one
-    /// element per instance. The summary always passes a single instance.
+    /// Like `bounds`, but describes only the main bounds, for the summary. The slice always has one
+    /// element: the parameters of one instance.
     pub largest_bounds: Option<fn(&[&Value]) -> String>,
     /// The instance that `explore --stateright` opens if none is named.
     pub actor_instance: Option<&'static str>,
@@ -54,9 +54,9 @@ pub struct Presentation {
     /// group is a heading and a space-separated list of flag names without leading dashes. A flag
     /// belongs to the first group that lists it. Unknown flags are ignored.
     pub parameter_groups: Vec<(&'static str, &'static str)>,
-    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function returns
-    /// the flags to apply. Its arguments are the opened instance or mutant, and the parameters. If
-    /// this field is `None`, the Explorer offers only bounded instances.
+    /// Enables *free play*, the Explorer mode that lifts the model's bounds. The function receives
+    /// the instance or mutant that the user opened, with its parameters, and returns the flags to
+    /// apply. If this field is `None`, the Explorer offers only bounded instances.
     pub free_play: Option<fn(&About, &Value) -> FreePlay>,
     /// The instance that the front page opens for free play. `None` means the default instance.
     pub free_play_instance: Option<&'static str>,
@@ -196,8 +196,8 @@ impl Headline {
         }
     }
 
-    /// The property's name, and the instance whose bounds the summary shows. `None` for an expected
-    /// violation.
+    /// Returns the property's name and the instance whose bounds appear in the summary. Returns
+    /// `None` if the property is expected to be violated.
     #[doc(hidden)]
     pub fn example(&self) -> Option<(&'static str, Option<&'static str>)> {
         (self.expected).then_some((self.property, self.bounds_of.or(self.instance)))

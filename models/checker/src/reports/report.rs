@@ -181,8 +181,8 @@ impl PropertyReport {
         Subsumption::NAMES.contains(&self.name)
     }
 
-    /// True if the verdict is vacuous. A reduction's soundness check is exempt: if it is vacuous,
-    /// the reduction removed nothing, so no other verdict depends on it.
+    /// True if the verdict is vacuous and is not a reduction's soundness check. A vacuous soundness
+    /// check is harmless, because it means that the reduction removed nothing.
     pub(crate) fn is_worthless(&self) -> bool {
         self.vacuous && self.kind != "reduction"
     }
@@ -315,8 +315,8 @@ impl CheckReport {
         Stop::of_released(self.stopped.as_deref()?)
     }
 
-    /// The number of distinct states, ignoring messages. `None` unless the search used subsumption,
-    /// in which case [`States::unique`] counts only the states that no other state subsumes.
+    /// The number of distinct states when messages are ignored, or `None` without subsumption. With
+    /// subsumption, [`States::unique`] counts only the states that no other state subsumes.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }

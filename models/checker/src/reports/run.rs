@@ -26,7 +26,7 @@ pub struct RunReport {
     /// The steps, in order.
     pub steps: Vec<StepReport>,
     /// For an infinite run, the number of steps before its cycle. The remaining steps repeat
-    /// forever. If there are none, the run stutters in its last state.
+    /// forever. If no steps remain, the run stutters in its last state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cycle: Option<usize>,
 }

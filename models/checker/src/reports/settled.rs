@@ -1,4 +1,4 @@
-//! Reports on a liveness property that holds regardless of the state at stabilisation.
+//! The report for a liveness property that holds no matter in which state the system stabilises.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -9,8 +9,8 @@ use serde::Serialize;
 pub struct Settled {
     /// The name of the property.
     pub property: &'static str,
-    /// The maximum number of timeouts before the goal is reached. Timeouts that can repeat, such as
-    /// idle heartbeats, are not counted.
+    /// The maximum number of timeouts before the goal is reached, excluding timeouts that lie on a
+    /// cycle of states, such as idle heartbeats.
     pub timeouts: u16,
     /// Like `timeouts`, but counts only the timeouts that start an election.
     pub campaigns: u16,

@@ -14,8 +14,8 @@ use super::run::RunReport;
 pub struct WorstCase {
     /// The name of the property.
     pub property: &'static str,
-    /// The worst-case time, or `None` if it is unbounded. It is unbounded if the goal can hold for
-    /// arbitrarily long and then become false again.
+    /// The worst-case time, or `None` if there is no bound. There is no bound if a run can reach
+    /// the goal and then leave it again arbitrarily late.
     #[serde(rename = "milliseconds", serialize_with = "in_milliseconds")]
     pub time: Option<Duration>,
     /// The limit that [`Liveness::within`](crate::Liveness::within) has set.

@@ -47,8 +47,8 @@ pub struct Stop {
     pub text: String,
 }
 
-/// Parses tours. A line that begins with `>` is an action, as the Explorer shows it. A line without
-/// a keyword is commentary on the state before the next action.
+/// Parses tours. A line that begins with `>` is an action, as the Explorer shows it. A line of
+/// plain text is commentary on the state reached so far.
 ///
 /// ```text
 /// tour blocking: Why two-phase commit blocks
@@ -58,7 +58,7 @@ pub struct Stop {
 /// The coordinator has named a transaction.
 /// ```
 ///
-/// `mutant figure-8` in place of `instance` opens a mutant. `initial 3` starts from the initial
+/// `mutant figure-8` in place of `instance` selects a mutant. `initial 3` starts from the initial
 /// state with index 3. `again after 3` says that the steps after the third repeat forever.
 ///
 /// # Panics

@@ -112,8 +112,8 @@ impl Tree {
         }
     }
 
-    /// Flattens the tree. If a variant wraps a struct, the struct's fields move up into the
-    /// variant. A short value becomes a leaf.
+    /// Simplifies the tree. A wrapper such as `Variant(Struct { a, b })` becomes
+    /// `Variant { a, b }`. A node whose text is short becomes a leaf.
     #[must_use]
     pub fn condensed(self) -> Self {
         let Self::Node {

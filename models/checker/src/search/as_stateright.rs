@@ -33,7 +33,7 @@ enum Purpose {
     /// An exhaustive search. Stateright stops once every property has an example or a
     /// counterexample, so `AsStateright` adds an always-true invariant to keep it going.
     Search,
-    /// The Explorer. Actions that do not change the state are omitted.
+    /// The Explorer. Actions without a next state are omitted.
     Explore,
 }
 
@@ -105,7 +105,7 @@ impl<M: Model> Debug for AsStateright<M> {
     }
 }
 
-/// The actions that lead to another state, in the model's order.
+/// Collects the actions for which `next_state` returns `Some`, keeping their order.
 pub(crate) fn offered<M: Model>(model: &M, state: &M::State, actions: &mut Vec<M::Action>)
 where
     M::Action: Clone,

@@ -77,8 +77,8 @@ impl Ceilings {
         self.address_space.map(|it| it.bytes)
     }
 
-    /// True if the search must stop because a memory limit is near. `grown` is the growth of
-    /// resident memory during the search, in bytes. At least that much address space must remain
+    /// True if the search must stop because a memory limit is near. `grown` is the number of
+    /// resident bytes that the search has added. At least `grown` bytes of address space must stay
     /// free, because the allocator maps far more memory than it uses.
     pub fn is_near(&self, resident: usize, mapped: usize, grown: usize) -> bool {
         self.resident.is_some_and(|it| resident > it.usable())

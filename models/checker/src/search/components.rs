@@ -2,17 +2,17 @@
 //!
 //! Every state has an implicit stuttering step, so a run can stay in a one-state component. A
 //! component is *fair* if a run that repeats all its steps forever meets every fairness assumption.
-//! Each assumption groups actions into classes. If the component has no step of a class, that class
-//! must be disabled in some member (weak fairness) or in every member (strong fairness).
+//! Fairness applies to *classes* (sets) of actions. If a class has no step in the component, it
+//! must be disabled in some state there (weak fairness) or in every state there (strong fairness).
 
 use super::graph::{Class, Graph, OUTSIDE, Step, UNFAIR};
 use super::segmented::{BitSet, Segmented};
 use super::visited::Number;
 use crate::properties::Strength;
 
-/// The union of all fair components.
+/// The states that a fair run can visit infinitely often.
 pub struct FairStates {
-    /// The states of all maximal fair components.
+    /// The union of all fair strongly connected components.
     pub all: BitSet,
     /// The states in which a run may stutter forever: no action subject to fairness is enabled.
     pub dead_ends: BitSet,
@@ -60,8 +60,7 @@ pub fn fair_states(
             Fair::No => {}
         }
     };
-    // If `must` is given, start only from its states. This still finds every component that
-    // intersects `must`.
+    // Only components that intersect `must` matter, so it suffices to start from its states.
     let roots = must
         .unwrap_or(inside)
         .iter()
@@ -104,7 +103,7 @@ pub fn component_of(graph: &Graph, inside: &BitSet, state: Number) -> BitSet {
 struct Component<'a> {
     search: &'a Search<'a>,
     inside: &'a BitSet,
-    /// The stack position of the first member.
+    /// The component's states are `search.stack[from..]`.
     from: usize,
     number: u32,
 }
@@ -235,8 +234,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Updates the low-link of the state at `self.way[place]`, given an edge from that state to the
-    /// visited state `target`.
+    /// Lowers the low-link of the state at `self.way[place]` to that of its visited successor
+    /// `target`, if the successor's is smaller.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;
@@ -251,7 +250,7 @@ impl<'a> Search<'a> {
 enum Fair {
     Yes,
     No,
-    /// Strong fairness fails. These states remain once the offending ones are removed.
+    /// Some strongly fair classes are starved. Holds the states that enable none of them.
     Without(Vec<Number>),
 }
 
@@ -261,9 +260,9 @@ struct Judge<'a> {
     strengths: &'a [Strength],
     /// For each fairness class, the number of the component's states in which it is enabled.
     enabled: Vec<usize>,
-    /// For each fairness class, the last state counted in `enabled`. Prevents double counting.
+    /// For each fairness class, the last state seen to enable it. Avoids counting a state twice.
     seen_in: Vec<usize>,
-    /// For each fairness class, whether it labels an edge inside the component.
+    /// For each fairness class, true if one of its steps starts and ends in the component.
     is_taken: Vec<bool>,
     /// The fairness classes seen in the current component. Only their counters need resetting.
     met: Vec<Class>,

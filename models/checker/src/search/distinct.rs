@@ -1,8 +1,8 @@
 //! Gives different fingerprints to unequal values whose hashes collide.
 //!
 //! Unequal values can feed the same bytes to a hasher. For example, Stateright's sets and maps do
-//! not hash their length, so `({1}, {})` and `({}, {1})` collide. Two states therefore collide if
-//! they differ only in which actor has set a timer.
+//! not hash their length, so `({1}, {})` and `({}, {1})` collide. Each actor's timers are such a
+//! set, so two states collide if they differ only in which actor has a timer.
 
 use std::collections::hash_map::Entry;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -40,8 +40,8 @@ impl<T: Clone + PartialEq> Distinct<T> {
         Self { shards, bits }
     }
 
-    /// Returns a fingerprint that is unique to `value`: starts from `hash`, and rehashes while a
-    /// different value owns the result. Equal values must have equal hashes.
+    /// Returns a fingerprint that is unique to `value`. Tries `hash` first, and rehashes until no
+    /// other value has that fingerprint. Equal values must have equal hashes.
     pub fn identify(&self, value: &T, hash: Fingerprint) -> Identity {
         let (mut key, mut rank) = (hash, 0);
         let is_new = loop {

@@ -25,13 +25,13 @@ pub(crate) type ErasedAction = Erased<dyn Value>;
 
 pub(crate) struct Erased<V: ?Sized>(Arc<V>);
 
-/// The operations that an erased action supports.
+/// Type-erased downcasting and equality, for both states and actions.
 pub(crate) trait Value: Any + Debug + Send + Sync {
     fn as_any(&self) -> &dyn Any;
     fn equals(&self, other: &dyn Any) -> bool;
 }
 
-/// The operations that an erased state supports.
+/// Adds type-erased hashing, which only states need.
 pub(crate) trait StateValue: Value {
     fn hash_into(&self, hasher: &mut dyn Hasher);
 }

@@ -177,8 +177,8 @@ impl Classes {
         })
     }
 
-    /// Returns each fairness class's strength and its position in sorted order, indexed by class
-    /// id. Unlike the id, the position does not depend on thread timing.
+    /// Returns `(strength, rank)` for each class id. The rank sorts the classes by assumption, then
+    /// by class number within the assumption. Unlike the id, it does not depend on thread timing.
     pub fn settled(&self, strengths: &[Strength]) -> Vec<(Strength, usize)> {
         let all = self.0.lock().expect("nobody panics holding it");
         let mut named: Vec<_> = all.iter().map(|(&name, &number)| (name, number)).collect();

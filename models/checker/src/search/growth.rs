@@ -8,7 +8,7 @@ use stateright::Model;
 use super::Settings;
 use crate::properties::{Condition, Progress, Property, Run, Verdict};
 
-/// The name of a pseudo-property. Its verdict holds a run in which the state keeps growing. The
+/// The name of a dummy property. Its `Verdict` carries a run in which the state keeps growing. The
 /// report shows the run, but does not list the property.
 pub(crate) const BOUNDED: &str = "no part of a state grows without bound";
 
@@ -32,8 +32,8 @@ impl Growth {
     /// The maximum length of the run that is reported as evidence of an infinite state space.
     pub const STEPS_MAX: usize = 2 * FIRST_DEPTH;
 
-    /// The name of an invariant whose violation ends a search, because the state space is then
-    /// probably infinite.
+    /// The name of the invariant that limits queue lengths. A violation suggests an infinite state
+    /// space (see `ends_search`).
     pub const WITHIN_LIMITS: &'static str = "queues stay within their limits";
 
     /// Whether a violation of `property` ends the whole search.

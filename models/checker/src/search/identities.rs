@@ -1,4 +1,4 @@
-//! Decides how long a search compares states with `==` before it trusts their `Hash`.
+//! Identifies states. A search compares them with `==` at first, and may later trust `Hash` alone.
 
 use std::any::type_name;
 use std::hash::Hash;
@@ -18,8 +18,8 @@ const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
-/// How long the search compares states with `==` before it relies on hashes alone. The limits
-/// `FirstStates` and `WhileMemoryLasts` do not apply to actor models or after a hash collision.
+/// When the search compares states with `==` in addition to hashing them. Unless this is `Never`,
+/// the search keeps using `==` to the end for an actor model, or once it has seen a hash collision.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

@@ -30,7 +30,7 @@ pub struct Space<'a> {
     pub levels: &'a [usize],
     /// The parent of each state in the breadth-first tree.
     pub parents: &'a Segmented<Number>,
-    /// For each fairness class, its strength and a sort key that is independent of thread timing.
+    /// `(weak or strong, sort key)` for each class of fair actions. The key is deterministic.
     pub classes: &'a [(Strength, usize)],
     /// Whether some step leads to a state that `Model::within_boundary` rejects.
     pub has_boundary: bool,
@@ -70,8 +70,8 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No violation was found, but a bound of the model or `Model::within_boundary` cuts some runs
-    /// short. The field is a shortest path to a state where a bound disables a step, if any.
+    /// No violation was found, but `Claim::bound` or `Model::within_boundary` cuts some runs short.
+    /// The field is a shortest path to a `Claim::bound` state, if such a state cuts a run short.
     Bound(Option<Vec<Number>>),
 }
 
@@ -118,8 +118,8 @@ impl Space<'_> {
         let entry = *stem.last().expect("a way has a state");
         let members = component_of(self.graph, &fair.all, entry);
         let cycle = self.cycle(entry, &members, without_goal.as_ref());
-        // A counterexample that ends in a dead end is easier to read than a cycle. Use one if it is
-        // no longer than the lasso.
+        // Prefer a run that ends by stuttering, because it is easier to read than a cycle. The run
+        // must not have more states than the stem and cycle together.
         let length = stem.len() + cycle.len();
         let dead_end = match cycle.is_empty() {
             true => None,
@@ -132,7 +132,7 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // The peak memory use may occur in `way_to`, whose table is as large as `parents`.
+        // `way_to` allocates a table as large as `parents`, which may exceed the earlier peak.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
@@ -170,7 +170,7 @@ impl Space<'_> {
             _ => (0..states as Number).for_each(&mut add_root),
         }
         if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
-            // For these kinds, `is_root` equals `is_allowed`, so the region is already complete.
+            // Every allowed state is a root and is already in `region`, so no traversal is needed.
             return region;
         }
         let all_roots = region.clone();
@@ -381,7 +381,7 @@ impl<'a> Open<'a> {
         self.must = self.must.filter(|must| !must.contains(state));
     }
 
-    /// Records a step of the cycle. For fairness, all actions from `from` to `to` count as taken.
+    /// Records a step of the cycle. Every action that causes the same transition counts as taken.
     fn take(&mut self, from: Number, to: Number) {
         for step in self.space.graph.steps_of(from) {
             if step.target == to && self.members.contains(to) {

@@ -31,8 +31,8 @@ impl MemoryLimit {
         }
     }
 
-    /// Whether the limit is exceeded. `allocated` is the search's own count of its bytes. Resident
-    /// growth alone could be too low, because the allocator may reuse pages that are resident.
+    /// Whether the limit is exceeded. `allocated` is the search's own count of its bytes. That
+    /// count is needed because resident memory does not grow when the allocator reuses pages.
     pub fn is_exceeded(&self, allocated: usize) -> bool {
         if allocated > self.bytes_max {
             return true;

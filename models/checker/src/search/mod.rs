@@ -6,7 +6,7 @@
 //! | computing successors in any model | `model_stepper`, which uses `identities` |
 //! | the searches of an `ActorModel` | `actors` |
 //! | liveness | `liveness`, which uses `components` and `graph` |
-//! | fair cycles after stabilisation, also for `System` | `synchronous` |
+//! | liveness under partial synchrony (`ActorModel` and `System`) | `synchronous` |
 //! | reductions | `quotient`, `subsumption` |
 //! | random walks | `simulate`, `together` |
 //! | Stateright's searches | `stateright_engine`, which uses `as_stateright` and `erased` |

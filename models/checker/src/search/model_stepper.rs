@@ -12,7 +12,7 @@ use super::stepper::{Plane, Stepper, Successors, class_of, is_witness, is_witnes
 use super::{FingerprintBits, Options, Settings};
 use crate::properties::{Exploration, Fairness, Parts, Property};
 
-/// Maps a state to a member of its symmetry class. Members of one class may give different results.
+/// Maps a state to a symmetric state. Two symmetric inputs need not give the same result.
 pub type Representative<S> = fn(&S) -> S;
 
 /// Visits every reachable state of `model`, and decides each property. Liveness properties assume
@@ -21,9 +21,9 @@ pub type Representative<S> = fn(&S) -> S;
 /// The thread count affects only time and memory, unless a limit stops the search or the model
 /// panics. The run that leads to a panic may vary, but its length does not.
 ///
-/// The search detects hash collisions by comparing states with `==`. For an `ActorModel`, it always
-/// does so. For other models, it stops comparing if the first 16,384 states have no collision.
-/// After a collision, the choice among counterexamples may depend on timing.
+/// The search detects hash collisions by comparing states with `==`. It compares all states of an
+/// `ActorModel`. For other models, it stops comparing if the first 16,384 states have no collision.
+/// After a collision, thread timing may decide which counterexample is reported.
 ///
 /// # Panics
 ///
@@ -62,8 +62,8 @@ where
         // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
         // first, and the state counts would vary.
         settings.options.threads = 1;
-        // Do not report nondeterministic steps as violations. That needs all successors of a state,
-        // but the stepper omits a successor if it has already seen a symmetric one.
+        // Diagnosing a nondeterministic model needs all successors of a state, but the stepper
+        // omits those that are symmetric to a known state. So turn that diagnosis off.
         settings.names_nondeterminism = false;
     }
     let identities = &Identities::new(&settings);

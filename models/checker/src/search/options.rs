@@ -12,7 +12,7 @@ pub struct Options<'a> {
     /// Worker threads, at least 1.
     pub threads: usize,
     /// The search stops when the resident memory of the process has grown by this many bytes. On
-    /// Linux, it also stops near a memory limit of the process, its container or the machine.
+    /// Linux, it also stops if the process, its container or the machine is almost out of memory.
     pub memory_max: usize,
     /// How long the search may take.
     pub time_max: Option<Duration>,

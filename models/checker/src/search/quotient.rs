@@ -2,8 +2,8 @@
 //!
 //! Ballots and terms only grow, so repeated elections never revisit a state. Cycle detection
 //! therefore cannot decide liveness. However, protocols only compare and increment these numbers,
-//! so the numbers can be renamed to a canonical form. A [`Quotient`] groups the states with the
-//! same canonical form into an equivalence class, and expands only the first state found in each.
+//! so the numbers can be renamed to a canonical form. States with the same canonical form make up
+//! an equivalence class. A [`Quotient`] expands only the first state found in each class.
 //!
 //! * **Claim:** equivalent states have equivalent futures, so the search needs only one of them.
 //! * **Condition:** equivalent states agree on every property and have equivalent successors.
@@ -27,8 +27,8 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// `has_same_steps` compares transitions for only one equivalence class in `ASKED`, because the
-/// comparison takes several times as long as finding the class.
+/// `has_same_steps` compares transitions for 1/`ASKED` of the equivalence classes. It samples them
+/// because comparing a class's transitions takes several times as long as discovering the class.
 const ASKED: u64 = 8;
 
 /// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.
@@ -52,7 +52,7 @@ impl<S> Representative<S> {
         Self { state, canonical }
     }
 
-    /// The canonical form, which is a member of the class and is the same for all its states.
+    /// The state's canonical form: the one equivalent state to which its whole class maps.
     pub fn canonical(&self) -> &S {
         &self.canonical
     }
@@ -171,7 +171,7 @@ impl<M: Comparable> Quotient<M> {
             .collect()
     }
 
-    /// The invariant that the quotient preserves transitions: see [`Quotient::has_same_steps`].
+    /// Returns an invariant that runs [`Quotient::has_same_steps`] on each equivalence class.
     pub fn same_steps(
         fairness: &[Fairness<Self>],
         other: fn(&M, &M::State) -> M::State,
@@ -189,7 +189,7 @@ impl<M: Comparable> Quotient<M> {
     }
 
     /// Tests that equivalent states behave alike. `other` must map the canonical form to an
-    /// equivalent state. Those two states must agree on each state property listed in `claims`.
+    /// equivalent state. The test compares those two states on each state property in `claims`.
     ///
     /// For one class in eight, chosen by hash, [`commutes`](Quotient::commutes) must also hold for
     /// two states: the result of `other`, and the state that `class` wraps.
@@ -217,9 +217,9 @@ impl<M: Comparable> Quotient<M> {
         self.shown_by(one, claims) == self.shown_by(other, claims)
     }
 
-    /// Lifts a property to the quotient. A state predicate is evaluated on the canonical form, so
-    /// its result does not depend on which state was found first. A step predicate is evaluated on
-    /// a step of the original model.
+    /// Converts a property of the original model to one of the quotient. State predicates read the
+    /// canonical form, so it does not matter which state of a class is found first. Step predicates
+    /// read the original states.
     pub fn claim(claim: Property<M>) -> Property<Self>
     where
         M: 'static,
@@ -315,9 +315,9 @@ impl<M: Comparable> Quotient<M> {
         (self.model.properties()[INDEX].condition)(&self.model, class.canonical())
     }
 
-    /// True if canonicalisation preserves every property's value in the initial states and in the
-    /// successors of `class`. Testing only `class` itself would miss states, because the search
-    /// keeps just one state per class.
+    /// True if each initial state, and each successor of `class`, agrees with its canonical form on
+    /// every property. Testing only `class` itself would miss states, because the search keeps just
+    /// one state per class.
     fn agrees(&self, class: &Representative<M::State>) -> bool {
         let (model, properties) = (&self.model, self.model.properties());
         let states = [model.init_states(), model.next_states(class.canonical())];
@@ -383,7 +383,8 @@ impl<M: Comparable> Model for Quotient<M> {
     /// preserves them.
     ///
     /// If the model has an `eventually` property, adds a second check: a state with an unmet goal
-    /// must not step to a different state in its class. The quotient would hide such cycles.
+    /// must not step to a different but equivalent state. Such a step looks like stuttering in the
+    /// quotient, and so would hide a cycle.
     fn properties(&self) -> Vec<stateright::Property<Self>> {
         let own = self.model.properties();
         assert!(

@@ -88,7 +88,7 @@ impl<T: Copy> Segmented<T> {
 pub struct BitSet(Segmented<u64>);
 
 impl BitSet {
-    /// An empty set of numbers below `limit`.
+    /// Creates an empty set that can hold the numbers in `0..limit`.
     pub fn new(limit: usize) -> Self {
         Self(Segmented::of(0, limit.div_ceil(64)))
     }

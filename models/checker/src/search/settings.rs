@@ -31,8 +31,8 @@ pub enum Search {
 
 /// All settings of a search, including its [`Options`].
 ///
-/// `Options` cannot gain fields, because programs construct it with struct literals. A new search
-/// option is a field of this struct, with a default.
+/// `Options` cannot gain fields, because programs construct it with struct literals. New options
+/// therefore go in `Settings`, each with a default.
 ///
 /// ```
 /// use quorate_checker::{Options, Settings};
@@ -56,16 +56,16 @@ pub struct Settings<'a> {
     pub fails_fast: bool,
     /// The seed of the first random walk (default 0). Each further walk increments the seed.
     pub first_seed: u64,
-    /// Receives the number of random walks that were taken. If a walk ends the simulation by
-    /// finding a violation, that walk is the last to be counted.
+    /// Receives the number of random walks taken. If a violation ends the simulation, the count
+    /// runs up to and including the walk that found it.
     pub walks_taken: Option<&'a AtomicU64>,
     /// Receives the number of distinct states visited while checking a mutant.
     pub mutant_states: Option<&'a AtomicUsize>,
-    /// If true, properties are decided on the states within the model's boundary, as in Stateright.
-    /// A liveness property still stays undecided if a run can leave the boundary before it reaches
-    /// the goal.
+    /// If true, verdicts cover only the states that pass `Model::within_boundary`, as in
+    /// Stateright. A liveness property is undecided if a run can cross that boundary before
+    /// reaching the goal.
     ///
-    /// If false (the default) and the boundary excludes any state, every property without an
+    /// If false (the default) and the boundary excludes some state, every property without an
     /// example or a counterexample is undecided.
     pub decides_within_boundary: bool,
     /// The kind of search.
@@ -118,7 +118,7 @@ impl<'a> Settings<'a> {
         self.phases = Some(Listener(to));
     }
 
-    /// Multiplies `limit` by `memory_max` / 8 GiB (the default), but never lowers it.
+    /// Scales `limit` by `memory_max` / 8 GiB if `memory_max` exceeds its default of 8 GiB.
     #[doc(hidden)]
     pub fn scaled_by_memory(&self, limit: usize) -> usize {
         limit.saturating_mul((self.options.memory_max >> 30).max(8)) / 8

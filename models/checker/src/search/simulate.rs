@@ -40,8 +40,8 @@ const LIMITS_EVERY: usize = 1 << 12;
 const SMALLER_WITHIN: Duration = Duration::from_secs(20);
 
 /// Takes random walks, and checks each state and step. If `options.stop_at` names a property, stops
-/// at its first example or counterexample. Otherwise stops at the first unexpected violation. The
-/// number of threads affects the verdicts and runs only if a limit is reached.
+/// at its first example or counterexample. Otherwise stops at the first unexpected violation.
+/// Unless a resource limit is hit, the verdicts and runs do not depend on the number of threads.
 #[doc(hidden)]
 pub fn simulate<M>(
     model: &M,
@@ -140,7 +140,7 @@ struct Walk<M: Model> {
     actions: Vec<M::Action>,
     /// Whether the last action is still being executed. If so, a panic is attributed to it.
     is_trying: bool,
-    /// Whether this walk has found a witness that ends the simulation.
+    /// True if this walk found an example or a counterexample that stops the simulation.
     is_last: bool,
 }
 
@@ -191,7 +191,7 @@ struct Simulation<'a, M: Model> {
     model: &'a M,
     properties: &'a [Property<M>],
     walks: Walks,
-    /// All other seeds in this struct are offsets from `first_seed`.
+    /// The seed of the first walk. The other fields store seeds as offsets from this one.
     first_seed: u64,
     judges_stuttering: bool,
     options: &'a Options<'a>,
@@ -220,7 +220,6 @@ where
     M::State: Clone + Hash + PartialEq + Send + Sync,
     M::Action: Clone + PartialEq + Send,
 {
-    /// Takes walks until no seed is left. Returns the limit that stopped the worker, if any.
     fn work(&self, progress: Option<&(dyn Fn(&Progress) + Sync)>) -> Option<End> {
         let mut reported = Instant::now();
         loop {
@@ -502,7 +501,7 @@ where
         }
     }
 
-    /// Replays the actions up to the first witness of the property, if any. Skips disabled actions.
+    /// Returns the shortest prefix of the replayed run that is an example or a counterexample.
     fn shows(
         &self,
         property: &Property<M>,
@@ -519,8 +518,8 @@ where
         is_shown.then_some(run)
     }
 
-    /// Replays `actions`, and skips those that are disabled. Stops after the first step that
-    /// satisfies `is_last`. Returns the run, and `true` if there was such a step.
+    /// Replays `actions`, skipping disabled ones, until a step satisfies `is_last`. Returns the
+    /// run, and whether some step satisfied `is_last`.
     fn replay(
         &self,
         initial: &M::State,
@@ -700,8 +699,7 @@ mod tests {
         };
         let walked = simulate(&model, &properties, walks, &Options::default());
         assert_eq!(walked.progress.generated, 1008);
-        // `holds` requires a witness that can be replayed. This assertion therefore also checks
-        // that the walk records its path correctly after backtracking.
+        // Examples are replayed, so this also checks the path that a walk records after branching.
         assert!(walked.verdicts.iter().all(Verdict::holds));
     }
 

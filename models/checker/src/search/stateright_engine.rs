@@ -78,7 +78,7 @@ where
     let (over, is_over) = mpsc::channel();
     let join = move || {
         let joined: Result<Vec<()>, _> = workers.into_iter().map(JoinHandle::join).collect();
-        // The receiver is gone if the search was abandoned.
+        // Sending fails if the search has already stopped at a limit.
         let _ = over.send(joined.err());
     };
     std::thread::spawn(join);

@@ -53,8 +53,8 @@ pub trait Stepper<M: Model>: Send {
     /// Holds `state` until the next `clear`. Returns the `candidate` index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Each `Plane` names a set of states. Appends to `containing` the index of each set that
-    /// contains `state`. Every call receives the same `planes`.
+    /// Appends `i` to `containing` if `state` belongs to the set of states `planes[i]`. Every call
+    /// receives the same `planes`.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
     /// Whether to store a state's outgoing steps for the liveness check. Must return `true` for
@@ -181,7 +181,7 @@ impl<'a> Successors<'a> {
         fingerprint(state, self.bits)
     }
 
-    /// Notes that the next action begins, so that a panic can be traced to that action.
+    /// Call this before trying each action, so that a panic can be traced to its action.
     #[inline]
     pub fn begin_action(&mut self) {
         self.begun += 1;

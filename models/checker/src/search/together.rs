@@ -24,7 +24,7 @@ pub enum Sign {
     Text(&'static str),
     /// The model reports that the step uses the feature or fault with this name.
     Named(&'static str),
-    /// The named predicate is true of the step's action and events.
+    /// The model's predicate with this name accepts the step's action and events.
     Predicate(&'static str),
 }
 

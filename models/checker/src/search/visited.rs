@@ -115,7 +115,7 @@ struct Shard<F: Stored> {
     room: usize,
     /// Held while an entry is added.
     filling: Apart<Mutex<Filling<F>>>,
-    /// All states, sorted by fingerprint. `pack` fills this after the last visit.
+    /// The sorted fingerprints and their state numbers. Empty until `pack` is called.
     packed: (Vec<F>, Vec<Number>),
 }
 
@@ -287,7 +287,7 @@ impl<F: Stored> Shard<F> {
 /// The result of inserting a state with `Visitor::visit`.
 #[derive(Clone, Copy, Debug)]
 pub struct Visit {
-    /// The state's number, which is provisional if the state is new on the current level.
+    /// The state's number. It is provisional until the state's breadth-first level is complete.
     pub number: Number,
     /// Whether the state was never visited before.
     pub is_new: bool,

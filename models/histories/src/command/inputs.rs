@@ -40,9 +40,8 @@ pub(super) struct Inputs {
     found: BTreeSet<PathBuf>,
     /// The canonical paths of the directories that were read.
     visited: BTreeSet<PathBuf>,
-    /// The symbolic links still to follow. The flag is true if the link is inside a Jepsen run's
-    /// directory. Links are followed last, so that a run is reported under its real name instead of
-    /// the link `latest`.
+    /// The symbolic links still to follow, as `(link, whether it is in a Jepsen run's directory)`.
+    /// Links are followed last, so that a run is reported under its real name, not as `latest`.
     links: VecDeque<(PathBuf, bool)>,
 }
 

@@ -179,8 +179,8 @@ impl Judging {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);
-            // Skip the search if earlier verdicts imply this one. Never skip a model that is
-            // defined only for registers, because its search also tests whether the model applies.
+            // Skip the search if earlier verdicts imply this one, unless `model` is specific to
+            // registers. In that case, the search must test whether `model` applies to the history.
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {

@@ -27,8 +27,8 @@ use crate::workloads::Workload;
 
 /// The command `history`.
 ///
-/// A search cannot be interrupted. If `--time` or `--memory` stops the command, the search
-/// therefore continues in the background until its step budget ends or the process exits.
+/// A search cannot be interrupted. After the command reaches its `--time` or `--memory` limit, the
+/// search continues in the background until it exhausts its step budget or the process exits.
 #[derive(Clone, Copy, Debug)]
 pub struct HistoryCommand;
 

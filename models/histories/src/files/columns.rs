@@ -114,8 +114,8 @@ fn logged_event(line: &str) -> Option<&str> {
     (has_type(message) || is_numbered()).then_some(message)
 }
 
-/// Parses one event into `fields`. `columns` is a slice of `text` that ends at `columns_end`. The
-/// returned flag is true if the event ends in free text, such as an error message.
+/// Parses one event into `fields`. `columns` is a suffix of `text[..columns_end]`. The returned
+/// flag is true if the event ends in unstructured text, such as an error message.
 fn event<'a>(
     text: &'a str,
     columns: &'a str,

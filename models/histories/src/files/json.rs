@@ -22,8 +22,8 @@ pub(super) fn event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Parsed {
     Ok(Step::Event(json.into_iter::<IgnoredAny>().byte_offset()))
 }
 
-/// A fast path for the usual event: one line of integers, nulls and strings without escapes.
-/// Returns the event's length, or `None` for any other text, including invalid JSON.
+/// A fast path for a one-line event whose values are unescaped strings, integers or nulls. Returns
+/// the event's length in bytes, or `None` for any other text, including invalid JSON.
 fn plain_event<'a>(text: &'a str, fields: &mut Fields<'a>) -> Option<usize> {
     let mut plain = Plain { text, at: 1 };
     loop {

@@ -12,8 +12,8 @@ const EVENT_MAX: usize = 64 << 20;
 /// The maximum number of bytes that one read adds to the window.
 const CHUNK: usize = 64 << 10;
 
-/// An incomplete event below this size is parsed again after every read, so that an error in a live
-/// stream is reported promptly.
+/// While an incomplete event has fewer bytes than this, it is reparsed after every read. An error
+/// in a live stream is therefore reported promptly.
 const SHORT: usize = 4 << 10;
 
 /// Concatenated files can have a byte order mark between two events.

@@ -42,8 +42,8 @@ pub(super) struct Order {
     /// True if the events were sorted by time instead of kept in file order. The sort breaks ties
     /// so that operations overlap where possible.
     pub is_sorted: bool,
-    /// The first and last position of each tie: a group of events from several sessions that share
-    /// a timestamp and were ordered arbitrarily.
+    /// The first and last `Moment` of each tie. A tie is a group of events that share a timestamp,
+    /// come from several sessions, and were ordered arbitrarily.
     pub ties: Vec<(Moment, Moment)>,
 }
 
@@ -79,8 +79,8 @@ impl Clock {
 
     /// Orders the events totally, by giving each a distinct `Moment`.
     ///
-    /// If `uses_times` is set and all timestamps are present and integral, a `Moment` is the
-    /// timestamp, raised if necessary to 1 ns after its predecessor. Otherwise it is an ordinal.
+    /// A `Moment` is a timestamp if `uses_times` is set and every event has an integer timestamp.
+    /// It is raised, if needed, to 1 ns after the previous one. Otherwise it is a sequence number.
     pub fn finish(
         self,
         uses_times: bool,
@@ -130,8 +130,8 @@ impl Clock {
         })
     }
 
-    /// Finds the runs of consecutive events that share a timestamp and involve several sessions.
-    /// Returns the indices of the first and last event of each run.
+    /// Finds each group of consecutive events that share a timestamp and come from several
+    /// sessions. Returns the indices of each group's first and last event.
     fn ties_of_lines(&self) -> Vec<(usize, usize)> {
         let (mut ties, mut first) = (Vec::new(), 0);
         for group in (self.stamps).chunk_by(|one, other| one.time() == other.time()) {
@@ -146,10 +146,10 @@ impl Clock {
     /// Returns the event indices sorted by time. Also returns the first and last event of each
     /// group whose order had to be chosen arbitrarily.
     ///
-    /// Among events with the same time, invocations come first and completions last, so that their
-    /// operations overlap. The exception is a session that completes one operation and invokes the
-    /// next at the same time. Those two events keep their order, and go in the middle. If several
-    /// sessions do this at once, they are ordered by process name.
+    /// Events with the same time are ordered so that their operations overlap where possible. If a
+    /// session completes one operation and invokes the next at that time, those two events keep
+    /// their order. Such pairs are sorted by process name. All other invocations go before the
+    /// pairs, and all other completions go after them.
     fn sorted(&self, processes: &[Process]) -> (Vec<usize>, Vec<(usize, usize)>) {
         const FIRST: u8 = 0;
         const BETWEEN: u8 = 1;

@@ -79,8 +79,8 @@ pub(super) enum Keys {
         /// Whether every written or added value was a pair. `None` until a write or an add occurs.
         writes_pairs: Option<bool>,
     },
-    /// Pairs are ordinary values, because reading a set returned a plain list instead of
-    /// `[key elements]`. The field is the line number of that read.
+    /// Pairs are ordinary values, because a read of a set returned `[a b c]` instead of
+    /// `[key [a b c]]`. The `u32` is the line number of that read.
     Contradicted(u32),
 }
 
@@ -110,7 +110,7 @@ fn is_keyed_cas(event: &Event) -> bool {
 
 /// Infers whether the history's values are `[key value]` pairs.
 ///
-/// A write is no evidence, because the written value could itself be a pair. Only `read [key nil]`,
+/// A write of a pair proves nothing, because a register may hold a pair. Only `read [key nil]`,
 /// `cas [key [old new]]` and `txn [key steps]` show that there are keys.
 fn guess_keys(records: &mut Records<'_>) -> Result<Keys, FileError> {
     let absent = Keys::Absent { writes_pairs: None };
@@ -139,8 +139,8 @@ fn guess_keys(records: &mut Records<'_>) -> Result<Keys, FileError> {
             {
                 match event.value {
                     _ if pair.is_some() => return Ok(Keys::Inferred),
-                    // The read returned a list without a key, so the added pairs are set elements.
-                    // Jepsen's set checkers interpret them the same way.
+                    // The read's result has no key, so each pair passed to `add` is one element of
+                    // the set. Jepsen's set checkers make the same assumption.
                     Datum::List(_) if has_adds => return Ok(Keys::Contradicted(place.line)),
                     _ => event.value == Datum::Nil,
                 }
@@ -262,8 +262,8 @@ pub(super) fn object(
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
                 Datum::Integer(_) | Datum::Nil => has_adds = true,
-                // Treat a fraction as a possible counter increment. The counter will reject it, but
-                // with a clearer message than a set would give.
+                // A fraction may be meant for a counter. Counters reject fractions, but that error
+                // is clearer than the one from checking the history as a set.
                 Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },
@@ -289,8 +289,8 @@ pub(super) fn object(
     match (map, list, empty_list) {
         _ if has_adds => Ok(ObjectKind::Counter),
         _ if has_swaps || reading.initial.is_some() => Ok(ObjectKind::Register),
-        // Reads of maps suggest Jepsen's bank workload. That workload never has keys, so a keyed
-        // history must be a register.
+        // A read that returns a map suggests Jepsen's bank workload. But bank histories have no
+        // keys, so in a keyed history the map must be a register's value.
         (Some(_), ..) if reading.is_keyed => Ok(ObjectKind::Register),
         (Some(place), ..) => Err(place.error(format_args!(
             "the only operations are reads of maps, so {} (for a register of maps, use --object \

@@ -1,4 +1,4 @@
-//! Gives registers their own initial values, and suggests initial values from the first reads.
+//! Supports a separate initial value per register, and guesses initial values from early reads.
 //!
 //! A specification supports only one initial value, shared by all its registers. To make a register
 //! start at `v` instead, this module swaps `v` with the shared value in all operations on that
@@ -59,16 +59,16 @@ pub(super) trait Initial: Notation + NilReads {
     /// Whether the object consists of registers, each of which can have its own initial value.
     const HAS_REGISTERS: bool = false;
 
-    /// Whether each operation names the registers that it accesses, as a transaction does. The
-    /// object itself then needs no key.
+    /// True if the register keys appear inside each operation, as in a transaction. The operation
+    /// then needs no separate object key.
     const HAS_INNER_KEYS: bool = false;
 
     fn initial_value(&self, _: &Data) -> Option<Datum> {
         None
     }
 
-    /// Swaps a register's initial value (from `OwnValues`) with the specification's default initial
-    /// value, wherever they occur in the operation. `key` is the object's key.
+    /// Swaps two values throughout an operation: the register's initial value in `OwnValues`, and
+    /// the specification's default initial value. `_key` identifies the operation's object.
     fn exchange(&self, _: &mut Call<Self>, _key: DatumId, _: &OwnValues) {}
 
     /// The keys of the registers that an operation uses. `key` is the object's key.
@@ -76,8 +76,8 @@ pub(super) trait Initial: Notation + NilReads {
         vec![key]
     }
 
-    /// Guesses other initial values from the results of the earliest operations. `keys` holds the
-    /// key of each object.
+    /// Guesses initial values that may fit the earliest responses better than the configured value
+    /// does. `_keys` holds the key of each object.
     fn alternatives(
         &self,
         _: &[Call<Self>],
@@ -88,8 +88,8 @@ pub(super) trait Initial: Notation + NilReads {
     }
 }
 
-/// The completed operations that may have seen the initial value. These began before any write to
-/// their object had returned.
+/// The completed operations that may have seen the initial value, because no write to their object
+/// had returned when they began.
 fn early<'a, S: Notation>(
     specification: &S,
     operations: &'a [Call<S>],
@@ -189,8 +189,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Guesses each register's initial value from its reads. Uses the first read whose value no
-    /// write explains. If there is no such read, uses the register's first read.
+    /// Guesses each register's initial value: the first value that was read before any write of
+    /// that value began. If the register has no such value, uses the result of its first read.
     fn alternatives(
         &self,
         operations: &[Call<Self>],
@@ -268,8 +268,8 @@ impl Initial for Counter {
             Some(CounterResponse::Value(value)) => Some((call, value)),
             _ => None,
         });
-        // Estimate the initial value as a read's result minus the increments that it includes. Try
-        // both extremes: the read includes none of the concurrent increments, or all of them.
+        // The initial value is a read's result minus the increments that the read observed. Try
+        // both extremes: it observed none of the concurrent increments, or all of them.
         let observed = reads.take(ALTERNATIVES_MAX).flat_map(|(read, value)| {
             let without = |is_seen: &dyn Fn(&Call<Self>) -> bool| {
                 let mut seen = operations
@@ -315,8 +315,8 @@ pub(super) fn as_in_json(datum: Datum) -> Datum {
     }
 }
 
-/// Interns the initial values in `entries`, and also returns the keys that are not in `registers`.
-/// A keyword and a string with the same name count as the same key.
+/// Interns `entries`, which are `(key, initial value)` pairs. Also returns the keys that are not in
+/// `registers`. The EDN keyword `:x` and the string `"x"` count as the same key.
 pub(super) fn own_values(
     entries: Vec<(Datum, Datum)>,
     registers: &HashSet<DatumId>,

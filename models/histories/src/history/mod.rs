@@ -34,8 +34,8 @@ pub enum FailedCas {
 pub struct Reading {
     /// The type of object. `None` infers it from the operations.
     pub object: Option<ObjectKind>,
-    /// The initial value of each object, or `None` for the default. A map from keys to values gives
-    /// each register its own value.
+    /// The initial value of every object, or `None` for the default. To give registers different
+    /// initial values, pass a map from keys to values.
     pub initial: Option<Datum>,
     /// The meaning of a compare-and-swap that failed.
     pub failed_cas: FailedCas,
@@ -151,7 +151,7 @@ pub(crate) trait Checked: FileHistory {
     fn assumptions_mut(&mut self) -> &mut Assumptions;
 
     /// Like [`FileHistory::judge`], but calls `report` with each judgement as soon as it is known.
-    /// For a violation, the `Hints` say which other assumptions would remove it.
+    /// The `Hints` list assumptions, such as another initial value, that would remove a violation.
     fn judge_each(
         &self,
         consistency: Consistency,

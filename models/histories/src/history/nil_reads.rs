@@ -7,8 +7,8 @@ use quorate::consistency::{
 
 use crate::datum::DatumId;
 
-/// Implements `--ignore-nil-reads` for an object type. The default ignores nothing, which suits the
-/// types for which Knossos treats nil as an ordinary value.
+/// Implements `--ignore-nil-reads` for an object type. The default implementation keeps all reads.
+/// Use it if Knossos treats nil as an ordinary value of the type.
 pub(super) trait NilReads: Specification + Sized {
     const IGNORES_NIL_READS: bool = false;
 

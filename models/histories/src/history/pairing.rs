@@ -29,8 +29,8 @@ pub(super) struct Paired<S: Notation> {
     /// splitting a queue drain into dequeues can add sessions.
     pub sessions: usize,
     pub order: Order,
-    /// Whether some queue drain overlaps another event. The order of such a drain's elements is not
-    /// checked.
+    /// True if another event occurs during some `drain` (an operation that empties a queue). The
+    /// order of the elements that such a drain returns is not checked.
     pub has_unordered_drains: bool,
 }
 
@@ -98,8 +98,7 @@ impl Sessions {
         Ok(())
     }
 
-    /// Registers an event. Returns its session, its index among all events, and the operation that
-    /// it invokes or completes.
+    /// Registers an event. Returns `(session, event index, operation that the event belongs to)`.
     fn add(&mut self, record: &Record) -> Result<(Session, u64, Pending), String> {
         let event = &record.event;
         let process = &event.process;
@@ -204,8 +203,8 @@ struct Builder<'a, S: Notation> {
     drained: Vec<(usize, Vec<S::Response>)>,
 }
 
-/// The time between consecutive events in a history with queue drains. Each drained element becomes
-/// a dequeue, and this gap leaves room for all their invocations and responses.
+/// The logical time between consecutive events in a history with `drain` operations. A drain is
+/// split into one dequeue per element, and each dequeue needs two timestamps within this gap.
 const DRAIN_SPACING: Moment = 2 * ELEMENTS_MAX as Moment + 2;
 
 impl<S: Notation> Builder<'_, S> {

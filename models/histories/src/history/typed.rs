@@ -217,8 +217,8 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// Tests whether a violation disappears with another initial value, or if events with equal
-    /// timestamps count as concurrent. `holds` reruns the check under each assumption.
+    /// Tests two explanations of a violation: a wrong initial value, and an arbitrary order of
+    /// events with equal timestamps. `holds` reruns the check for each explanation.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),
@@ -229,8 +229,8 @@ impl<S: Initial> Typed<S> {
         }
     }
 
-    /// Looks for other assumptions under which `operations` would satisfy `consistency`. `shown`
-    /// holds the operations of the reported counterexample, and may be empty.
+    /// Looks for likely causes of a violation of `consistency`, such as a wrong initial value.
+    /// `shown` lists the operations of the reported counterexample, and may be empty.
     fn hints_of(
         &self,
         operations: &[Call<S>],

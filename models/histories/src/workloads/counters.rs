@@ -48,8 +48,8 @@ fn result(call: &Call<Counter>) -> Option<i128> {
     }
 }
 
-/// The counter's possible values. An `add` acknowledged before `moment` always counts. Any other
-/// `add` may or may not count.
+/// The counter's possible values. Each value includes every `add` acknowledged before `moment`,
+/// plus some subset of the other `add` operations.
 fn possible_sums(initial: i128, operations: &[Call<Counter>], moment: Moment) -> Vec<Range> {
     let mut certain = initial;
     let mut ranges = vec![(0, 0)];

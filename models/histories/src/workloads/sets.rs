@@ -13,8 +13,7 @@ struct Element {
     is_attempted: bool,
     /// The earliest moment at which an add of the element returned.
     acknowledged: Option<Moment>,
-    /// The earliest moment at which the element was known to be in the set, because an add was
-    /// acknowledged or a read returned it.
+    /// The earliest moment at which an add of the element was acknowledged or a read returned it.
     known: Option<Moment>,
     /// The last streak of consecutive reads that returned the element, as indexes `start..end`.
     run: (usize, usize),
@@ -34,8 +33,8 @@ impl Workloads for Set<DatumId> {
         data: &Data,
     ) -> Result<Summary, String> {
         let finals = match workload {
-            // The workload `set-full` reads throughout the test, so its last read may just be
-            // stale. A read counts as final only if the history marks it so.
+            // A `set-full` test reads continuously, so even its last read may be stale. Only reads
+            // marked `:final? true` count as final.
             Workload::SetFull => marked_reads(operations, origins, &SetRequest::Read),
             _ => final_reads(operations, origins, &SetRequest::Read),
         };
@@ -46,8 +45,8 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // Whether an element counts as lost if the last successful read omits it. That read may
-        // just be stale if its process later attempted another read.
+        // True if an element that the last successful read omits counts as lost. If that process
+        // attempted a later read, the omission may be mere staleness. `set-full` always counts it.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

@@ -59,9 +59,8 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// Whether every slot up to `through` is either marked as chosen in `log` or has a vote in
-/// `ballot`. The commit index in memory does not count, because acknowledgements must survive a
-/// restart.
+/// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`. This uses the
+/// log's commit index, not the volatile one, because acknowledgements must survive a restart.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -125,8 +124,8 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    // A server that knows the leader need not force its own snapshot to disk, because no candidate
-    // will fetch a snapshot in this ballot.
+    // A server that takes a snapshot need not flush it if a leader is known. The election is then
+    // over, so no candidate will fetch a snapshot in this ballot.
     let may_be_lazy =
         matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
     let stored = if may_be_lazy { &written } else { &forced };

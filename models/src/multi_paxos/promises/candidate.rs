@@ -20,8 +20,8 @@ pub(super) struct Reported {
     is_complete: bool,
 }
 
-/// The last of the consecutive slots, starting at `commit + 1`, whose votes share one ballot.
-/// Returns `commit` if the log ends there.
+/// Returns the highest slot `s` such that all votes in `commit + 1..=s` have the same ballot.
+/// Returns `commit` if the log has no uncommitted slot.
 fn end_of_run(state: &State<Register>) -> Slot {
     let first = state.log.ballot(state.commit + 1);
     let slots = state.commit + 1..=state.log.last();
@@ -37,8 +37,8 @@ fn recorded(state: Option<&State<Register>>, server: ProcessId) -> Reported {
     })
 }
 
-/// Computes how much of `server`'s promise the candidate has received by the end of `step`. The
-/// candidate must not record more than this.
+/// A `Promise` may arrive in parts. Returns how much of it the candidate has received from `server`
+/// by the end of `step`. The candidate must not record more than this.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> Reported {
     let (old, run) = (recorded(in_ballot(step), server), end_of_run(step.before));
     let known = old.received.max(step.before.commit);

@@ -9,8 +9,8 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// Returns the leader's knowledge of `server` after `step`: the highest slot that `server` has
-/// stored in this ballot, and the last heartbeat round that it has acknowledged (for reads).
+/// Returns `(slot, round)` as known to the leader after `step`. `server` has stored this ballot's
+/// entries up to `slot`, and has acknowledged heartbeats up to `round`. Reads depend on `round`.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);

@@ -1,4 +1,4 @@
-//! Conditions that a Multi-Paxos step must satisfy to send each message or produce each output.
+//! Checks the precondition of each message and output of Multi-Paxos.
 //!
 //! These properties restate the paper's rules independently of [`quorate::multi_paxos::Rules`].
 //! They catch a wrong step immediately, long before two servers disagree.
@@ -173,8 +173,8 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// The comparison of `span` with the log starts after the returned slot. If the snapshot matches
-/// `span`, the compacted slots are skipped.
+/// Returns the last slot to skip when comparing `span` with the log. Compacted slots are skipped
+/// only if the snapshot matches `span`.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

@@ -10,8 +10,7 @@ use super::{Step, current, current_from, in_ballot, leader, matches_snapshot};
 
 type Chunks = Vec<Chunk<Register>>;
 
-/// If `step` receives a part of a snapshot, returns the sender, that part, and the snapshot's
-/// chunks received so far.
+/// If `step` receives a snapshot chunk, returns `(sender, received part, all chunks so far)`.
 fn assembled<'a>(step: &Step<'a>) -> Option<(ProcessId, &'a Part<Register>, Chunks)> {
     let (from, Message::Install { part, .. } | Message::Compacted { part, .. }) = current(step)?
     else {
@@ -75,9 +74,9 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// Checks that servers avoid needless snapshot transfers. A `Span` is a slot range with its ballot.
-/// An acceptor must not send a snapshot that matches the candidate's `held` span. If a new leader's
-/// snapshot covers all chosen slots, the leader's `inherited` span must match that snapshot.
+/// Checks that servers avoid needless snapshot transfers. A `Span` summarises votes as a slot range
+/// and a ballot. An acceptor must not send its snapshot if the candidate's votes (`held`) match it.
+/// A new leader's `inherited` span must match its snapshot if the snapshot covers all chosen slots.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

@@ -66,9 +66,9 @@ impl Replicated<object::Registers> for AnyLogBased {
         }
     }
 
-    /// A forwarded write is obsolete once it is no longer pending at its sender, because it has
-    /// then been committed and applied. A crash also clears pending writes, so this holds only
-    /// under [`BY_COPIES`], the rule for models without crashes.
+    /// A forwarded write is obsolete once its sender stops waiting for it, because the write has
+    /// then been committed and applied. This reasoning fails if the sender can crash, so it is used
+    /// only if `rule` is [`BY_COPIES`], which assumes no crashes.
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,
@@ -86,7 +86,7 @@ impl Replicated<object::Registers> for AnyLogBased {
     /// A forwarded write is obsolete once the receiver has committed it. Before that, a new leader
     /// could still overwrite the entry.
     ///
-    /// A forwarded read is never obsolete, because it makes any new leader start a read round.
+    /// A forwarded read is never obsolete, because a new leader would process it again.
     fn is_past_for_receiver(
         _: usize,
         envelope: &Envelope<Message<Key, Value>>,

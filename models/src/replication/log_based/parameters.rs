@@ -37,8 +37,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// The default has 3 processes, reads of the newest value, one term and FIFO links. The
-    /// workloads are small, because Raft has a large state space.
+    /// The default scenario is small (one term, FIFO links), because Raft has a large state space.
     fn default() -> Self {
         Self {
             processes: 3,

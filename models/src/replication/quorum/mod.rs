@@ -102,8 +102,8 @@ enum PhaseOf {
     Propagation,
 }
 
-/// Whether `coordinator` still needs a response from `replica` in `phase` of the operation
-/// `ticket`. Also true if the operation has not reached that phase yet.
+/// True if `coordinator` awaits a response from `replica`, now or later. `ticket` and `phase`
+/// identify the operation and the phase that the response belongs to.
 fn awaits(
     coordinator: Knowledge<'_, AnyQuorumRegisters>,
     ticket: Ticket,

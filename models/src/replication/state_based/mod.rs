@@ -92,8 +92,8 @@ where
     }
 }
 
-/// The process state that decides whether a message is obsolete. It must survive crashes, so it
-/// comes from the disk. The rule `BY_COPIES` assumes no crashes, and reads the volatile state.
+/// The process state that determines whether a message is obsolete. The rule `BY_COPIES` assumes no
+/// crashes, so it reads volatile state. Other rules read the disk, which survives crashes.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
     /// The peers that may lack this process's current copy. `None` means all, as after a crash.

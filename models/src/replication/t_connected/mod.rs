@@ -103,8 +103,8 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// The vector clock `includes` identifies a version of `key`. True if `centre` has a newer version,
-/// or if `centre` knows that `process` has acknowledged this one.
+/// The argument `includes` is the vector clock of a version V of `key`. True if the central process
+/// has a newer version than V, or if it knows that `process` has acknowledged V.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

@@ -82,8 +82,8 @@ impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
         spent::is_past_for_receiver(rule, &envelope.message, receiver)
     }
 
-    /// Returns the round of the ballot that `timer` would start. Each proposer has one ballot per
-    /// round. The model bounds these rounds as it bounds Raft's terms.
+    /// If `timer` would start a ballot, returns that ballot's round. A round is a group of ballots,
+    /// one per proposer. The model's limit on terms applies to these rounds.
     fn campaign(me: ProcessId, state: &State<Key, Value>, timer: &Timer<Key>) -> Option<u64> {
         match timer {
             Timer::Decree {

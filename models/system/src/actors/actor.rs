@@ -32,9 +32,9 @@ pub struct ProcessActor<P: Protocol> {
     pub me: ProcessId,
     /// The requests to this process, each with a maximum count. `None` means no limit.
     pub requests: Vec<(P::Request, Option<u8>)>,
-    /// Selects the outputs that the actor's state records. Recording fewer reduces the state space.
+    /// Returns true for the outputs to store in the actor's state. Fewer outputs mean fewer states.
     pub keeps: fn(&P::Output) -> bool,
-    /// Whether a timer that is set may fire.
+    /// Decides whether a running timer may fire.
     #[derive_where(skip(Debug))]
     pub permits: Permits<P>,
 }
@@ -106,7 +106,7 @@ impl<P: Protocol> ProcessActor<P> {
     }
 }
 
-/// Writes the state only if it changed, because Stateright detects no-op steps by `Cow::Borrowed`.
+/// Leaves an unchanged state as `Cow::Borrowed`, which is how Stateright recognises a no-op step.
 fn replace<P: Protocol>(state: &mut Cow<'_, ActorState<P>>, next: ActorState<P>) {
     if **state != next {
         *state = Cow::Owned(next);

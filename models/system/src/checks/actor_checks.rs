@@ -22,7 +22,7 @@ use crate::reductions::reduction::{KIND, SPENT};
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
 /// Runs checks on a `System` wrapped in an `ActorModel`. The Explorer UIs and Stateright run the
-/// wrapper. Quorate's search runs the `System`, and verifies that both take the same steps.
+/// wrapper. Quorate's search runs the `System`, and verifies that the wrapper takes the same steps.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -91,7 +91,7 @@ where
     }
 }
 
-/// Searches `system`, and replays each counterexample in `actors`.
+/// Searches `system`, and confirms each counterexample by replaying it on the `ActorModel`.
 fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) -> Report {
     let selected = (request.settings.properties).map(|names| [names, &CONFORMANCE].concat());
     let mut request = request.clone();
@@ -106,8 +106,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // Report the unconfirmed violation as undecided (`None`), except after random walks,
-            // where an undecided property counts as a pass.
+            // After a search, mark the property undecided (`None`). After random walks, leave it
+            // violated, because walks count an undecided property as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

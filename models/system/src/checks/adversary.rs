@@ -3,9 +3,9 @@
 //! The reader cannot know whether the write happened, so either a client waits forever or the read
 //! is stale (S. Gilbert, N. Lynch: *Brewer's Conjecture and the Feasibility of Consistent,
 //! Available, Partition-tolerant Web Services*, SIGACT News 33(2), 2002, Theorem 1). This module
-//! does not prove the theorem. For each partition, writer and reader, it decides whether a protocol
-//! gives up consistency or availability. After a stale read, it also confirms that the processes on
-//! the reader's side can take the same steps in a run that has no write.
+//! does not prove the theorem. It finds which guarantee a protocol gives up, for each choice of
+//! partition, writer and reader. For a stale read, it also confirms that the reader's side cannot
+//! distinguish the run from one without the write.
 
 use itertools::Itertools;
 use quorate::protocol::{ProcessId, ProcessSet, Protocol};
@@ -236,8 +236,8 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers let the processes detect the partition. `link_max` bounds the links that
-    // cross the partition. Other links never fill, because timers wait until those links are empty.
+    // Accurate timers let the processes detect the partition. Only links across the partition can
+    // reach `link_max`, because a timer fires only when all other links are empty.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -304,7 +304,7 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
 struct Siege<'a> {
     /// The model. Its first property checks linearizability, and the others check availability.
     subject: &'a dyn Subject,
-    /// The initial state of the comparison run, which omits the write.
+    /// The initial state of a run without the write, for `reader_cannot_tell`.
     without: ids::state::State,
     /// Returns the status of the read, given the id of an interned `Asked`.
     read: &'a dyn Fn(Id) -> Progress,
@@ -350,8 +350,8 @@ impl Siege<'_> {
         (given_up, is_decided(exploration.end))
     }
 
-    /// Replays `run` without the write, and only on the reader's side of the partition. True if
-    /// that side can take the same steps, ends in the same states and gives the same response.
+    /// True if the reader's side of the partition cannot distinguish `run` from a run without the
+    /// write. Its steps, its final states and the read's response must all be the same.
     fn reader_cannot_tell(&self, run: &Run<IdModel<'_>>) -> bool {
         let system = self.subject.system();
         let is_beside = |process| self.cut.contains(process) == self.cut.contains(self.reader);

@@ -28,7 +28,7 @@ where
     Box::new(SystemModel(Box::new(move || Box::new(build()))))
 }
 
-/// Like `in_system`, but for a system whose equivalent states are treated as one.
+/// Like `in_system`, but the search visits only one state of each equivalence class.
 pub fn in_quotient<P: Protocol, A: Application<P>>(
     build: impl Fn() -> Claimed<Quotient<System<P, A>>> + 'static,
 ) -> Box<dyn AnyModel>

@@ -43,11 +43,11 @@ struct Added {
 ///
 /// # Default fairness
 ///
-/// Liveness properties assume that requests are submitted and messages in flight are delivered. As
-/// far as the environment allows it, they also assume that timers fire, writes complete, processes
-/// recover, partitions heal and the system stabilises. Faults never have to happen.
+/// Liveness properties assume that requests are submitted and messages in flight are delivered.
+/// They also assume each of the following if the environment enables it: timers fire, writes
+/// complete, processes recover, partitions heal, the system stabilises. Faults need not happen.
 ///
-/// All of this is weak fairness, except that timers are strongly fair if they wait for quiescence.
+/// Timers that fire only in quiescent states get strong fairness. All other fairness is weak.
 #[derive(Clone, Debug)]
 #[must_use = "a check runs only when `main`, `check` or `assert_properties` is called"]
 pub struct ProtocolCheck<P: Protocol + 'static> {
@@ -160,15 +160,15 @@ where
         self.property(Property::holds(name, condition))
     }
 
-    /// Adds a fairness assumption. The defaults still apply to actions that `fairness` omits.
+    /// Adds a fairness assumption. Actions that it does not cover keep their default fairness.
     pub fn fairness(mut self, fairness: Fairness<Model<P>>) -> Self {
         self.fairness.push(fairness);
         self
     }
 
-    /// Checks liveness under partial synchrony ([`settle`]): the system may stabilise in any state.
-    /// From then on, `bound_timers` does not apply and every request is eventually submitted.
-    /// Assumptions added with `fairness` are ignored. The flag `--settles` turns this on and off.
+    /// Checks liveness under partial synchrony ([`settle`]), unless `--settles false` is passed.
+    /// The system may stabilise in any state. From then on, `bound_timers` does not apply and every
+    /// request is eventually submitted. This check ignores assumptions added with `fairness`.
     pub fn settles(mut self, settling: Settling<P>) -> Self {
         self.settling = Some(settling);
         self
@@ -267,8 +267,8 @@ fn default_fairness<P: Protocol>(environment: &Environment) -> Vec<Fairness<Mode
     match environment.timers {
         Timers::Never => {}
         Timers::Asynchronous if !environment.stabilises => fairness.push(System::timers()),
-        // Accurate timers, and all timers after stabilisation, wait for quiescence. They need
-        // strong fairness, because another process's retransmissions can keep disabling them.
+        // If timeouts are accurate or the system has stabilised, timers fire only in quiescent
+        // states. Retransmissions can then keep disabling a timer, so fairness must be strong.
         _ => fairness.push(Fairness {
             strength: Strength::Strong,
             ..System::timers()

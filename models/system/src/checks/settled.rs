@@ -23,14 +23,14 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// If a verdict has this reason, `run_merging` repeats the check with `Mode::Exact`.
+/// This reason makes `run_merging` repeat the check without over-approximation (`Mode::Exact`).
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
 const WHEN_QUIESCENT: &str =
     "Checked before stabilisation, and after it whenever no message is in flight.";
 
-/// Additional details for the report.
+/// Liveness results that the report needs in addition to the verdicts.
 #[derive(Default)]
 pub(super) struct Notes {
     settled: Vec<Settled>,
@@ -39,7 +39,7 @@ pub(super) struct Notes {
     endless: Option<PropertyReport>,
     /// The indexes of the invariants that were checked after stabilisation.
     pub evaluated: Vec<usize>,
-    /// Whether `Reads::EachPair` invariants may have been skipped while messages were in flight.
+    /// True if invariants on pairs of processes were fully checked only with no message in flight.
     pub skips_pairs: bool,
 }
 
@@ -53,8 +53,8 @@ pub(super) fn add_verdicts<'a>(
 ) -> Notes {
     let (subject, mut notes) = (model.model.0, Notes::default());
     let tables = subject.system().tables;
-    // Turn symmetry reduction off to validate runs, because fairness assumptions and leads-to goals
-    // refer to specific processes.
+    // Counterexamples are validated without symmetry reduction, because fairness assumptions and
+    // leads-to goals refer to specific processes.
     let unreduced = &Quotient::new(model.model, |_, state| state.clone());
     (notes.evaluated, notes.skips_pairs) = (liveness.evaluated.clone(), liveness.skips_pairs());
     for (&index, run) in &liveness.violations {
@@ -106,7 +106,7 @@ pub(super) fn add_verdicts<'a>(
                 None
             }
             None => None,
-            // `Merging` over-approximates, so leave the verdict to the exact search that follows.
+            // This mode over-approximates. An exact search runs next and gives the verdict.
             Some(_) if mode == Mode::Merging => None,
             Some(Finding::Violated(run)) => {
                 let is_valid = |run: &_| {
@@ -181,7 +181,7 @@ pub(super) fn note_coverage(
     }
 }
 
-/// The maximum number of processes that stay down, and a description of each assumption.
+/// Returns the maximum number of processes that stay down, and the liveness assumptions as text.
 fn assumptions(tables: &Tables) -> (usize, Vec<String>) {
     let settles = tables.settles.as_ref().expect("the system settles");
     let down_max = settles
@@ -217,8 +217,7 @@ impl Notes {
             .for_each(|it| report.note_settled(it));
         for verdict in &mut report.check.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
-                // Replace the first line of `reason` with `why`. That line wrongly says that a
-                // bound of the model left the property undecided.
+                // The first line of `reason` wrongly blames a bound of the model, so replace it.
                 let run = verdict.reason.split_off(verdict.reason.len().min(1));
                 verdict.reason = [vec![why.clone()], run].concat();
             }

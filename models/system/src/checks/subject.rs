@@ -27,7 +27,7 @@ use crate::reductions::renumbering::Numbered;
 
 type StateOf<M> = SystemState<<M as OfSystem>::Protocol, <M as OfSystem>::Application>;
 
-/// A model that [`explore`] can search: a [`System`], or a [`Quotient`] of one.
+/// A model that [`explore`] can search: a [`System`], optionally reduced by a [`Quotient`].
 pub trait Searchable: OfSystem + sealed::Sealed {}
 
 impl<M: OfSystem + sealed::Sealed> Searchable for M {}
@@ -79,8 +79,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
 /// A version of [`quorate_checker::explore()`] for `System` models that is several times as fast.
 /// The results are the same, except that step properties are also checked on stuttering steps.
 ///
-/// If the model was set up with [`settle`](crate::settle), the search may skip a state if a stored
-/// state differs only by extra messages in flight. Liveness is checked from every stored state.
+/// For a model that uses [`settle`](crate::settle), the search may skip subsumed states. A state is
+/// subsumed if a stored state is identical except that it has more messages in flight. Liveness is
+/// checked from every stored state.
 ///
 /// # Panics
 ///
@@ -183,8 +184,8 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// Identifies the model's reduction by comparing function addresses. A built-in reduction has
-    /// caches that are valid only for its own canonicalisation function.
+    /// Recognises a built-in reduction by the address of the model's canonicalisation function. The
+    /// caches of a built-in reduction would be invalid for any other function.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

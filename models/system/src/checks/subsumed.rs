@@ -12,7 +12,7 @@ use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
 use crate::ids::{Scratch, stepper};
 
-/// The state limit of the full search that looks for a shortest counterexample.
+/// The state limit of the search in `use_shortest`.
 const SHORTEST_STATES_MAX: usize = 200_000;
 
 /// Details of a subsumption search, for the report.
@@ -20,15 +20,15 @@ pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The properties that a `Mode::Merging` search found violated before it stopped early. These
-    /// violations may be spurious, because a merged state may be unreachable.
+    /// The possible violations, if a `Mode::Merging` search stopped early. That mode
+    /// over-approximates the reachable states, so these properties may still hold.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
-/// Checks the properties with [`subsumption::search`]. `Mode::Merging` over-approximates, so in
-/// that mode a property with an example or a counterexample stays undecided. `inspect` is called
-/// after the safety search, with `true` if that search was exhaustive.
+/// Checks the properties with [`subsumption::search`]. `Mode::Merging` may visit unreachable
+/// states, so its examples and counterexamples leave a property undecided. After the safety search,
+/// `inspect` is told whether that search was exhaustive.
 ///
 /// # Errors
 ///
@@ -151,7 +151,7 @@ fn confirmed(
 
 /// Requests a search without subsumption, by returning `Declined`, in two cases:
 /// * No step changes a process, so the properties may hold vacuously.
-/// * A property is undecided because it may read the whole state, and no verdict fails the check.
+/// * A property is undecided because it may read the whole state, and no verdict is unexpected.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -201,7 +201,7 @@ fn use_shortest<'a>(
     shortened
 }
 
-/// Relies on `crate::settle`, which sorts the liveness properties last.
+/// Assumes that the liveness properties come last. `crate::settle` ensures this.
 fn without_liveness<'p, 'a>(
     properties: &'p [Property<IdModel<'a>>],
 ) -> &'p [Property<IdModel<'a>>] {
@@ -228,8 +228,8 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Searches without subsumption. Skips liveness if the model has both partial synchrony
-/// (`tables.settles`) and a reduction such as symmetry, because that check would be unsound.
+/// Searches without subsumption. Under partial synchrony (`tables.settles`), a reduction such as
+/// symmetry would make this search unsound for liveness. In that case only safety is checked.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

@@ -94,8 +94,8 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// Calls [`run`] on an `IdModel`. `inspect` is called right after the safety search, before a later
-/// search caches more steps. Its argument is true if the safety search was exhaustive.
+/// Calls [`run`] on an `IdModel`. Calls `inspect(is_exhausted)` right after the safety search, so
+/// that `inspect` sees only the steps that this search has cached.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -110,8 +110,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // Under symmetry reduction (`is_on_orbits`), only the subsumption search checks liveness. Force
-    // that search if `request.target`, the property expected to fail, is a liveness property.
+    // With symmetry reduction (`is_on_orbits`), liveness needs the subsumption search. Default to
+    // that search (`Mode::Exact`) if a liveness property is expected to fail (`request.target`).
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -136,8 +136,8 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` checks the reductions on every cached step, and must see only
-            // pre-stabilisation steps. So first run a search that never stabilises, and inspect it.
+            // `inspect` checks the reductions on all cached steps, and must see no step after
+            // stabilisation. If the main search can stabilise, first inspect one that cannot.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -218,8 +218,8 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// Chooses the kind of subsumption search, if any. `Merging` cannot confirm a violation, so it is
-/// never used if the request expects one (`request.target`).
+/// Chooses the kind of subsumption search, if any. `Merging` over-approximates and cannot confirm a
+/// violation. `Exact` replaces it if a property is expected to fail (`request.target`).
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -251,7 +251,7 @@ impl SystemModel {
             let violation = inquired.violation.map(|found| subject.violation(found));
             (inquired.messages, violation)
         };
-        // Build the unreduced model lazily, because it is needed only to find a counterexample.
+        // `whole` keeps obsolete messages. It is built lazily, as only a counterexample needs it.
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
@@ -268,7 +268,7 @@ impl SystemModel {
         Some((finding.seconds, verdict))
     }
 
-    /// Runs one of Stateright's searches, which do not check the reductions.
+    /// Searches with Stateright. The soundness of the reductions is reported as unchecked.
     fn run_by_stateright(&self, request: &Request<'_>) -> Report {
         // Stateright's threads may outlive the check, so the model is never freed.
         let subject: &'static dyn Subject =
@@ -301,21 +301,21 @@ impl SystemModel {
             let shows = mode != Some(Mode::Merging) || !admits(subject);
             spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
         };
-        // The reductions already passed `inspect` in `Mode::Merging`, which precedes
-        // `Mode::Confirming`. Skip the second `inspect` if it would delay a liveness verdict.
+        // A `Confirming` search follows a `Merging` search, which has already checked the
+        // reductions. Skip the repeat if it would delay a liveness verdict (`is_urgent`).
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // Add the time of the soundness checks. A subsumption search has already counted it.
+        // Add the time of the soundness checks. Only a full search has not yet counted that time.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
         spent.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // `in_orbits` is the state count without symmetry reduction. It is valid only if each
-            // orbit was counted once, which is not so after random walks or if `SAME_STEPS` failed.
+            // `in_orbits` is the number of states before symmetry reduction. It requires that each
+            // orbit was counted once. Random walks or a failed `SAME_STEPS` check break this.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -324,22 +324,22 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = spent {
-            // Omit the link to the web Explorer, which could not replay the counterexample. The
-            // Explorer discards obsolete (spent) messages unless it is showing a mutant.
+            // `address` links to the web Explorer, which cannot replay this counterexample. The run
+            // needs obsolete messages, and the Explorer keeps those only for mutants.
             verdict.address = None;
             check.properties.push(verdict);
         }
         report
     }
 
-    /// Proves invariants on an over-approximation that merges states. An example or a
-    /// counterexample may then be spurious, so a search without merging rechecks that property.
+    /// Proves invariants on an over-approximation that merges states. Examples and counterexamples
+    /// may be spurious, so a second search rechecks the undecided properties without merging.
     ///
-    /// The second search rechecks every property if a reduction did not pass its soundness check,
-    /// or if an invariant failed in a post-stabilisation state (only a liveness search gets there).
+    /// The second search covers all properties if a reduction did not pass its soundness check. It
+    /// also does so if an invariant failed after stabilisation, which only a liveness search sees.
     fn run_merging(&self, request: &Request<'_>) -> Report {
         let mut merged = self.run_instance(request, Some(Mode::Merging));
-        // Only an exact search can produce a run that shows unbounded growth or a queue overflow.
+        // Merging cannot confirm unbounded state growth or a queue overflow, so search exactly.
         if merged.is_merged() && (merged.has_grown() || merged.stopped == End::Found.stopped()) {
             return self.run_instance(request, Some(Mode::Exact));
         }

@@ -6,8 +6,8 @@ use serde::Serialize;
 
 use super::{Disk, Environment, Timers};
 
-/// The maximum number of permutations (7 factorial). The limit exists because each process state,
-/// message and application state is stored once per permutation.
+/// The maximum number of process permutations in a symmetry reduction (7 factorial). Each one needs
+/// its own copy of every process state, message and application state.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.

@@ -33,7 +33,7 @@ pub enum Timers {
     Accurate,
 }
 
-/// The fate of a step that leaves more than `link_max` messages on a FIFO link.
+/// What happens when a step would put more than `link_max` messages on a FIFO link.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum FullLinks {
@@ -43,7 +43,7 @@ pub enum FullLinks {
     HoldUp,
 }
 
-/// The processes that may campaign where timers are accurate.
+/// Which processes may start an election while timers behave as in `Timers::Accurate`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Campaigns {
@@ -53,8 +53,8 @@ pub enum Campaigns {
     Leader,
 }
 
-/// The network, disks, timers and faults of a model. A bound disables actions, unless its
-/// documentation says that it loses messages.
+/// The network, disks, timers and faults of a model. Most limits disable the actions that would
+/// exceed them. `copies_max` loses messages instead, as does `link_max` with `FullLinks::PushOut`.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Environment {
     /// Delivery guarantees of the network
@@ -144,9 +144,8 @@ impl Environment {
         *faults += u8::from(*faults < Self::UNLIMITED - 1);
     }
 
-    /// Whether an [`ActorSystem`](crate::ActorSystem) lets only the first process start elections.
-    /// True if `campaigns` is [`Campaigns::Leader`] and timers never become accurate. With the same
-    /// settings, a plain `System` lets every process start elections.
+    /// True if only the first process of an [`ActorSystem`](crate::ActorSystem) may start
+    /// elections. This restriction does not apply to a plain `System`.
     pub fn has_one_campaigner(&self) -> bool {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }

@@ -1,4 +1,4 @@
-//! Cache keys for results computed from an interned process, outbox, message or observer state.
+//! Keys for the results that are cached on an interned value, such as a process or an outbox.
 
 use super::Id;
 use super::index::ID_BITS;
@@ -13,11 +13,11 @@ pub enum Derived {
     Removed,
     /// The outbox without the messages that were lost in a crash.
     Crashed,
-    /// The outbox without the messages that exceed the capacity of their links.
+    /// The outbox after each overfull link drops its excess messages.
     PushedOut,
-    /// The lists of messages that a crash may remove from the outbox.
+    /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// The index of the outbox's typed copy. That copy holds envelopes instead of ids.
+    /// The index of an `InternedOutbox`: a copy of the outbox that holds messages, not their ids.
     Typed,
     /// The application's observer state (`View`) after a request is submitted.
     Submitted,
@@ -31,7 +31,7 @@ pub enum Derived {
     Renamed,
     /// Like `Sent`, but adds only the messages that `Application::is_recorded` selects.
     Recorded,
-    /// Like `Sent`, but after stabilisation. Equal messages stay separate, and each arrives once.
+    /// Like `Sent`, but keeps duplicate messages, because a stabilised network delivers each once.
     SentOnce,
 }
 

@@ -1,5 +1,5 @@
-//! Gives each thread flat arrays that map ids to the records in the shared `Tables`, and to their
-//! hashes. A look-up then takes a single memory load.
+//! A per-thread index of the shared `Tables`. Flat arrays map each id to its record and to the
+//! record's hash, so a look-up takes a single memory load.
 
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};

@@ -11,7 +11,7 @@ use super::link::Handle;
 use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, Party};
 
-/// The result of checking the discarded messages. Like [`crate::Asked`], but with interned ids.
+/// The result of `check_forgetting`. Like [`crate::Asked`], but with interned ids.
 pub struct Inquired {
     pub messages: usize,
     pub parts: usize,
@@ -134,14 +134,14 @@ impl Checked {
     }
 }
 
-/// A condition for discarding one message as obsolete. It holds if the sender, the receiver and the
-/// application (`view`) are each in a given set of states. Each `u32` is an index into `Sets`.
+/// A rule for one message. The message is obsolete if the states of its sender, its receiver and
+/// the application are in the sets `sender`, `receiver` and `view` (indexes into `Sets`).
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
     receiver: u32,
     view: u32,
-    /// Whether all three sets are non-empty.
+    /// True if the rule can match, which requires all three sets to be non-empty.
     applies: bool,
 }
 
@@ -156,8 +156,8 @@ struct Inquiry<'a> {
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches whether the reply to an obsolete message is also obsolete. The key is
-    /// `(message, rule that discards it, reply, mask of the rules that may discard the reply)`.
+    /// Caches `is_answered_in_vain`, which tests whether a reply is obsolete. The key is
+    /// `(message, the message's rule, reply, mask of the rules that may match the reply)`.
     answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
@@ -232,7 +232,7 @@ impl<'a> Inquiry<'a> {
             rules
         };
         let receivers = past(Party::Receiver, &self.parts[to].all);
-        // Skip the sender and the application if the message is obsolete in no receiver state.
+        // Test the sender's and the application's states only if some receiver state matches.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(Party::Sender, &self.parts[from].all),
@@ -287,8 +287,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Finds a step that takes `process` out of the states in `set`. A client request counts only
-    /// if some application state in `views` enables it.
+    /// Finds a step of `process` from a state in `set` to a state outside it. Considers a client
+    /// request only if it is enabled in one of the application states in `views`.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -327,8 +327,8 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers the obsolete `messages` to process `at`, and checks the effects. All states in
-    /// `group` have the same volatile part, so delivering in state `group[0]` is enough.
+    /// Delivers to process `at` those `messages` that may be obsolete, and checks the effects. The
+    /// process states in `group` share their volatile state, so testing `group[0]` is enough.
     fn deliver_to(
         &mut self,
         at: usize,
@@ -358,8 +358,8 @@ impl<'a> Inquiry<'a> {
         }
     }
 
-    /// `group` holds states of process `at`, the receiver of `self.messages[number]`. Pairs each
-    /// rule with each of those states in which the rule may discard the message.
+    /// Yields `(rule, state)` if `rule` may discard message `number` when its receiver is in
+    /// `state`. The receiver is process `at`, and `group` lists the states to try.
     fn spent_at(
         &self,
         at: usize,
@@ -375,8 +375,8 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Message `number` is obsolete under `rule`, and a process in state `part` replies with
-    /// `answer`. Returns true if `answer` is obsolete too, in every possible state of its receiver.
+    /// True if the reply `answer` is obsolete in every possible state of its receiver. A process in
+    /// state `part` sent this reply to message `number`, which is obsolete under `rule`.
     fn is_answered_in_vain(
         &mut self,
         (number, rule): (usize, usize),

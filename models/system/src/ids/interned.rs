@@ -43,7 +43,7 @@ pub struct Identity {
 }
 
 impl<T, M> Interned<T, M> {
-    /// `hash` becomes the result of `content_hash`.
+    /// Allocates a value with a precomputed `hash`, which `Self::content_hash` will return.
     pub(crate) fn with_hash(hash: u128, value: T, memo: M) -> Self {
         Self(Box::leak(Box::new(Kept { hash, value, memo })))
     }

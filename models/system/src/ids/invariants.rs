@@ -1,4 +1,4 @@
-//! Evaluates invariants on the running processes after stabilisation.
+//! Checks that the running processes satisfy the invariants in post-stabilisation states.
 
 use quorate::protocol::ProcessId;
 use quorate_checker::synchronous::each;
@@ -9,7 +9,7 @@ use super::model::{Class, Kind, Network, Predicate, Subject, outlines};
 use super::scope::Reads;
 use super::state::parts;
 
-/// Evaluates invariants on one thread, once for each distinct process or pair of processes.
+/// One thread's invariant checker. It caches results per process state, or per pair of them.
 pub struct Invariants<'a> {
     subject: &'a dyn Subject,
     /// The indexes of the properties that are still evaluated.

@@ -1,8 +1,8 @@
 //! Evaluates properties on one thread of a search, and caches the results.
 //!
-//! A property's *scope* declares what it reads, such as one process at a time. The property is
-//! evaluated once per distinct value that it reads (an *argument*). A *witness* is a counterexample
-//! to an invariant, or an example for a reachability property.
+//! A property's *scope* declares what it reads, such as one process at a time. Each value that it
+//! reads is an *argument*, and each distinct argument is evaluated only once. A *witness* is a
+//! counterexample to an invariant, or an example for a reachability property.
 
 use std::sync::atomic::Ordering;
 
@@ -20,12 +20,12 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// Each predicate's property index. For liveness, an index into the list passed to `mark`.
+    /// For each predicate, the index of its property, or its index in `Judge::mark`'s `planes`.
     indexes: Vec<usize>,
     predicates: Vec<T>,
-    /// The parts of states that were checked and gave no example or counterexample.
+    /// The predicate inputs that are known to yield no example or counterexample.
     cache: Cache<()>,
-    /// `Judge::mark` caches the true predicates here. `Judge::messages` caches checked messages.
+    /// Cached bit masks: of true predicates (`Judge::mark`) or of checked messages (`messages`).
     bits: Cache<u64>,
 }
 
@@ -146,14 +146,14 @@ impl<'a> Judge<'a> {
         scope.filter(applies).unwrap_or(Scope::UNKNOWN)
     }
 
-    /// Evaluates only the properties in `open` from now on.
+    /// Restricts later evaluations to the properties whose indexes are in `open`.
     pub fn look_for(&mut self, open: &[usize]) {
         retain(&mut self.of_states, open);
         retain(&mut self.of_steps, open);
     }
 
     /// Appends to `witnessed` each state property for which `class.state` is an example or a
-    /// counterexample. `parent` must already be checked, because data shared with it is skipped.
+    /// counterexample. Skips the parts that equal those of `parent`, so check `parent` first.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -196,8 +196,8 @@ impl<'a> Judge<'a> {
     /// Appends to `witnessed` each per-message property for which one of `messages` is an example
     /// or a counterexample. `tuple` is the state without its messages.
     ///
-    /// Each message is paired with its `slot`, which numbers it among the messages with the same
-    /// sender and receiver. A cache entry has one bit for each of 64 slots.
+    /// `messages` holds `(message, slot)` pairs, where `slot` is the message's index among the
+    /// known messages on its link. One cache entry covers 64 slots, with one bit each.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -248,8 +248,8 @@ impl<'a> Judge<'a> {
                         None => continue,
                     }
                 }
-                // A `Promise` is an assertion on `Protocol::step`. Skipping it is safe, because a
-                // violating step sets `has_broken_promise` before being cached.
+                // A `Promise` is an assertion on `Protocol::step`. A step that violates one sets
+                // `has_broken_promise` before it is cached, so a clear flag means no violation.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -265,8 +265,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Evaluates `planes` (the goals, triggers and bounds of liveness properties) on one state.
-    /// Appends the index of each true predicate to `containing`.
+    /// Evaluates liveness predicates (goals, triggers and bounds) on one state. `planes` lists the
+    /// predicates. The index of each true one is appended to `containing`.
     pub fn mark(
         &mut self,
         system: &IdSystem<'_>,
@@ -281,8 +281,8 @@ impl<'a> Judge<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Cache a predicate only if its scope is `AllButNetwork`. Liveness needs the
-                // predicate's value, and the caches for other scopes store no values.
+                // Only the `AllButNetwork` cache stores a predicate's value, which liveness needs.
+                // Treat every other scope as `UNKNOWN`, which disables caching.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -387,8 +387,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Calls `visit` with a cache key for each predicate argument in `state`, such as each pair of
-/// processes for `Reads::EachPair`. May skip an argument if `new` shows that it is unchanged.
+/// Calls `visit` with a cache key for each part of `state` that a predicate reads: for example,
+/// each pair of processes for `Reads::EachPair`. May skip parts that `new` does not mark changed.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

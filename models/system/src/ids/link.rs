@@ -1,8 +1,8 @@
 //! Applies the network's rules to the messages that one process has in flight.
 //!
-//! The messages are sorted by receiver. Ties are in sending order on a FIFO network, and in order
-//! of value on other networks. The functions are generic over `Handle`, so they work on both
-//! message ids and the typed messages of an [`Outbox`](crate::Outbox).
+//! The messages are sorted by receiver. Messages to the same receiver stay in sending order on a
+//! FIFO network, and are sorted by content otherwise. The functions are generic over `Handle`, so
+//! they work on both message ids and the typed messages of an [`Outbox`](crate::Outbox).
 
 use std::cmp::Ordering;
 

@@ -8,9 +8,10 @@
 //! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
 //! therefore computed from values and content hashes, never from ids.
 //!
-//! Assertions on `Protocol::step` (`crate::promises`) run only on a miss. The tables are freed with
-//! their `System`, but interned values are never freed. A search's memory limit therefore counts
-//! only the memory added during that search.
+//! The assertions about each protocol step (`crate::promises`) run only on a cache miss.
+//!
+//! The tables are freed with their `System`, but interned values are never freed. A search's memory
+//! limit therefore counts only the memory added during that search.
 
 use std::cmp::Ordering;
 
@@ -50,8 +51,8 @@ use renumbering::NumberCache;
 use spent::PastCache;
 use tables::Tables;
 
-/// Identifies an interned value within one system: a process state, outbox, view (application
-/// history), message, timer, request or list.
+/// Identifies an interned value within one system: a process state, outbox, application history,
+/// message, timer, request or list.
 pub type Id = u32;
 
 /// The id of a message, with its sender and receiver.
@@ -71,7 +72,7 @@ pub enum Action {
     Timeout(ProcessId, Id),
     Submit(ProcessId, Id),
     Flush(ProcessId),
-    /// The id names the list of messages that the crash loses.
+    /// The process crashes. The `Id` identifies the list of messages that are lost in the crash.
     Crash(ProcessId, Id),
     Recover(ProcessId),
     /// The bit mask holds the processes on one side of the partition.
@@ -172,7 +173,7 @@ pub trait Code {
     /// Sets `withheld[i]` if the application forbids `timers[i]` to fire in `state`.
     fn withholds(&self, state: (&[Id], Network), timers: &[(ProcessId, Id)], withheld: &mut [bool]);
 
-    /// Whether the bounds let `process` start an election before stabilisation.
+    /// Whether the model's bounds let `process` start an election while the system is unstable.
     fn allows_unstable_campaign(&self, state: &[Id], process: ProcessId) -> bool;
 
     /// Whether the application may keep submitting `request`: see [`crate::Settling::retrying`].
@@ -181,36 +182,36 @@ pub trait Code {
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Copies the application history `view`, setting the `NewWork` client's progress to `stage`.
+    /// Copies the application history `view`, with the post-stabilisation client at step `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
-    /// [`crate::Application::is_recorded`].
+    /// Whether `scoped::recorded` properties can see `message`.
     fn is_recorded(&self, message: Id) -> bool;
 
-    /// [`crate::Application::merge_key`].
+    /// Calls [`crate::Application::merge_key`], which limits the states that a search may merge.
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Returns [`crate::Application::progress`] for a process, and the size for a `Part::View`.
+    /// Estimates how far `part` has advanced. States with less progress are expanded first.
     fn progress(&self, part: Part) -> u32;
 
-    /// Sets bit `r` of `rules[i]` if `Application::is_past_for_<party>` is true for rule `r`,
-    /// `message` and `parts[i]`. `parts` holds states of the sender, receiver or application.
+    /// Evaluates the application's rules for obsolete messages. `parts` holds states of `party`.
+    /// Sets bit `r` of `rules[i]` if state `parts[i]` meets rule `r`'s condition for `message`.
     fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
 
-    /// Copies the messages `sent` with other ballots or terms, to test the obsolete-message rules.
+    /// Returns copies of `sent` whose ballots or terms differ, to test the obsolete-message rules.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
     fn state_hash(&self, process: Id) -> u128;
 
-    /// Delivers `messages` to `process`, and stops once a message has an effect other than a send.
+    /// Delivers `messages` to a copy of `process`. Stops if a delivery does more than send replies.
     fn probe(&self, process: Id, messages: &[Id]) -> Probed;
 
     /// Permutes the process ids in `part`. The system must use symmetry reduction.
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
-/// A component of a state. Reductions permute its process ids and renumber its ballots or terms.
+/// A component of a state. `View` is the application's history.
 #[derive(Clone, Copy, Debug)]
 pub enum Part {
     Process(Id),
@@ -235,11 +236,11 @@ pub struct Scratch {
     trial: Vec<Id>,
     /// The event log, if steps are recorded.
     pub notes: Option<Vec<Note>>,
-    /// Whether to hide the network from the predicates that allow timers to fire. The subsumption
-    /// search sets this, because it stores most messages outside the state.
+    /// If set, the predicates that decide whether a timer may fire cannot read the network. The
+    /// subsumption search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// If set, outputs do not change the application's state (`VIEW`) until the `NewWork` client
-    /// submits its first request. Set only after stabilisation, and only if no goal reads `VIEW`.
+    /// If set, the application's history ignores outputs until the post-stabilisation client's
+    /// first request. Set only after stabilisation, and only if no goal reads that history.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,

@@ -49,8 +49,8 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Removes all but `processes` from `state`, and tests whether the result is an example or a
-    /// counterexample for `property`. The property's `Scope` must allow that removal.
+    /// True if `state`, restricted to `processes`, is an example or a counterexample for
+    /// `property`. The property's `Scope` must allow omitting the other processes.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -83,7 +83,7 @@ pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
     (0..).map_while(|index| subject.assumption(index))
 }
 
-/// How states are merged. `Orbits` permutes processes, and `Numbers` renumbers ballots or terms.
+/// The state-space reduction: by process symmetry (`Orbits`), or by renumbering ballots or terms.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Reduction {
     None,
@@ -232,13 +232,13 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// The first fairness class that contains `action`, among the assumptions `0..assumptions`.
+    /// Finds the first fairness class of `action`. `assumptions` is the number of assumptions.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
 }
 
-/// Finds the canonical forms of a subject's states.
+/// Maps each state to the representative of its equivalence class.
 pub struct Canonicaliser<'a> {
     subject: &'a dyn Subject,
     pub reduction: Reduction,
@@ -381,19 +381,18 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
     (model.model.0).evaluate(Class::of(state), Network::Shown, &[predicate]) != 0
 }
 
-/// Whether a step property that reads `reads` must also be evaluated on stuttering steps.
+/// True if a step property must be evaluated on stuttering steps too, given the data it depends on.
 #[inline]
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // A `Promise` is an assertion on each `Protocol::step` call. A failing call sets this flag
-        // before its result is cached, so there is no violation to find while the flag is false.
+        // `Promise` means an assertion about each `Protocol::step` call, not the Paxos message. A
+        // failing call sets this flag before its result is cached, so no violation is missed.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }
 }
 
-/// Builds a property of the `IdModel` that delegates to the subject's property at `index`.
 fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
     let on_state = |predicate, wanted: bool| -> OnState<IdModel<'a>> {
         Arc::new(move |model, state| holds(model, state, predicate) == wanted)
@@ -402,8 +401,8 @@ fn property<'a>(index: usize, outline: &Outline) -> Property<IdModel<'a>> {
         let reads = outline.goal.reads.clone();
         Arc::new(move |model, from, action, to| {
             let (subject, step) = (model.model.0, (Class::of(from), *action, Class::of(to)));
-            // An unchanged state counts as a step if the action stutters, but not if a full link
-            // blocked the action.
+            // If the state is unchanged, the action either stuttered or was blocked by a full link.
+            // A blocked action is not a step.
             let is_step = from.ids != to.ids || {
                 let system = subject.system();
                 can_see_stuttering(&system, &reads) && system.stutters(&from.ids, *action)

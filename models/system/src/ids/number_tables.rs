@@ -1,4 +1,4 @@
-//! Interns the sets of ballots or terms in a system, and their renamings.
+//! Interns sets of ballots or terms. Also interns renamings, which map old numbers to new ones.
 
 use itertools::Itertools;
 
@@ -7,8 +7,8 @@ use super::derived::Derived;
 use super::index::Records;
 use super::row::Row;
 
-/// A ballot or a term, as `(value, tag)`. Canonicalisation may change the value. The protocol's
-/// model chooses the tag, which identifies the number's owning process or its kind.
+/// A ballot or a term, as `(value, tag)`. Canonicalisation may change the value. The model defines
+/// the tag: it may identify the process that owns a ballot, or distinguish kinds of numbers.
 pub type Number = (u64, u16);
 
 /// The interned sets of ballots or terms, and the interned renamings.
@@ -23,8 +23,8 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: Row<1, 16>,
-    /// Caches how to renumber a state that contains exactly this set of ballots or terms. The key
-    /// packs the target `Form`, the state's crash count and its `stable` flag.
+    /// Caches the renaming for states that contain exactly these numbers. The key combines the
+    /// requested `Form` with the state's `Counters::crashes` and `Counters::stable`.
     pub renamings: Row<1, 4>,
 }
 
@@ -68,7 +68,7 @@ impl NumberTables {
         (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
     }
 
-    /// Restricts `renaming` to the ballots or terms in `set`. `None` if they all stay the same.
+    /// Restricts `renaming` to the numbers in `set`. Returns `None` if it changes none of them.
     #[inline]
     pub fn restricted(&self, renaming: Id, set: Id) -> Option<Id> {
         let record = self.renamings.get(renaming);

@@ -1,8 +1,8 @@
 //! Picks one representative from each *orbit*: a set of states that are equal up to symmetry.
 //!
-//! Each process and each outbox has a *signature*: the smallest hash among its permuted copies. A
-//! state is a candidate if its interchangeable processes are sorted by signature. An orbit usually
-//! has just one candidate. Content hashes break ties, so the choice is deterministic.
+//! The *signature* of a process or an outbox is the smallest hash among its permuted copies. The
+//! representative has its interchangeable processes sorted by signature. Usually, only one state in
+//! an orbit is sorted. Otherwise, content hashes break the tie deterministically.
 
 use std::cmp::Ordering;
 
@@ -84,8 +84,8 @@ impl<'a> IdSystem<'a> {
         smallest
     }
 
-    /// Returns a permuted copy of `state`. The state's hash picks the permutation, avoiding the
-    /// identity if possible. The copy may still equal `state`.
+    /// Applies a non-identity permutation to `state`, if the group has one. The state's hash
+    /// selects the permutation. The result may still equal `state`.
     pub fn another(&self, state: &[Id]) -> State {
         let hash = content_hash(&Contents(self, state));
         let other = self.symmetry().others(hash).next();
@@ -112,7 +112,6 @@ impl<'a> IdSystem<'a> {
         self.forms(row, permuted, hash).all
     }
 
-    /// The indexes of the permutations that sort the processes by `ranks`.
     fn sorting_permutations(&self, ranks: Ranks) -> &'a [Id] {
         let symmetry = self.symmetry();
         self.tables.list(symmetry.sorting.recall(ranks, || {
@@ -145,24 +144,22 @@ impl<'a> IdSystem<'a> {
         });
     }
 
-    /// Permutes the process ids in `Counters`. Returns the new `cut` (the network partition) and
-    /// the new `campaigned` (the most recent candidate).
     fn permuted_counters(&self, state: &[Id], to: &Permutation) -> (u16, Option<ProcessId>) {
         let counters = Counters::read(state);
         let mut cut = counters.cut;
         if cut != 0 {
             cut = cut_bits(cut_set(cut).permuted(to));
         }
-        // `cut` stores a two-way network partition as the side without process 0. If the
-        // permutation moved process 0 into this side, take the complement.
+        // `cut` is a bit mask of one side of the network partition. For a two-way partition, it
+        // must be the side without process 0, so switch sides if necessary.
         if !self.tables.environment.one_way && cut & 1 == 1 {
             cut ^= cut_bits(self.tables.process_ids().collect());
         }
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Returns the permuted copies (*forms*) of a value, and caches them in `row`. The cached list
-    /// repeats the copy with the smallest hash as its last entry.
+    /// Returns the permuted copies of a value, and caches them in `row`. The cached list has one
+    /// extra entry at the end: the copy with the smallest hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

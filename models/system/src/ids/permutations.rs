@@ -15,7 +15,7 @@ pub struct Symmetry {
     pub interchangeable: Vec<ProcessSet>,
     /// Every permutation that preserves those sets, with its inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// For each ranking of the processes, caches the list of permutations that sort them by rank.
+    /// Caches the permutations that sort the processes by `Ranks`, as an interned list of indexes.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
@@ -27,7 +27,7 @@ pub struct Symmetry {
     pub left_out: Vec<&'static str>,
 }
 
-/// Each process's rank when interchangeable processes are sorted by a permutation-invariant hash.
+/// For each process, how many interchangeable processes have a smaller permutation-invariant hash.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {

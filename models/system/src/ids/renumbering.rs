@@ -1,7 +1,7 @@
 //! Computes canonical forms of states by renumbering their ballots or terms.
 //!
-//! A `Number` is a ballot or a term. Canonicalisation collects all of a state's numbers, chooses a
-//! `Renaming` to new values, and applies it to each process and message. Each step is cached.
+//! A `Number` is a ballot or a term. Canonicalisation collects a state's numbers, maps them to new
+//! values (a `Renaming`), and rewrites each process and message. All three results are cached.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +28,7 @@ pub trait NumberCode {
     fn renaming(&self, form: Form, numbers: &[Number], counters: Counters) -> Renaming;
 }
 
-/// The result that a renumbering of ballots or terms should produce.
+/// Selects which equivalent state a renumbering of ballots or terms produces.
 #[derive(Clone, Copy, Debug)]
 pub enum Form {
     Canonical,
@@ -44,7 +44,7 @@ pub struct NumberCache {
     in_processes: Vec<u128>,
     in_outboxes: Vec<u128>,
     /// Caches the renaming that makes a state canonical. The key is a hash of the state's ballots
-    /// or terms, its crash count and its `stable` flag.
+    /// or terms, its crash count, and whether the system has stabilised.
     renamings: Cache<Id>,
     renamed: Cache<Id>,
 }
@@ -67,12 +67,12 @@ pub struct Renumberer<'a> {
 }
 
 impl Renumberer<'_> {
-    /// Renumbers `state` in place into the given form.
+    /// Renumbers `state` in place, with either canonical or higher numbers, as `form` specifies.
     pub fn to_form(self, form: Form, state: &mut [Id]) {
         self.rename(state, self.renaming(form, state));
     }
 
-    /// Writes the canonical form of a state, with the help of one thread's cache.
+    /// Writes the canonical form of `state` to `canonical`.
     pub fn write_canonical(self, cache: &mut NumberCache, state: &[Id], canonical: &mut [Id]) {
         let (processes, outboxes) = parts(state);
         let counters = Counters::read(state);

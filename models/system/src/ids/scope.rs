@@ -1,8 +1,8 @@
 //! A *scope* declares which parts of a state a predicate reads.
 //!
-//! `Condition` holds plain functions, and cannot gain a scope field without breaking the public
-//! API. So each scoped predicate carries its own [`Scope`]. To read it, [`ask`] sets a thread-local
-//! flag and calls the predicate, which then reports its scope instead of evaluating.
+//! `Condition` holds plain functions, and a new field would break the public API. So the predicate
+//! itself stores its [`Scope`]. To get the scope, [`ask`] sets a thread-local flag and calls the
+//! predicate. The predicate sees the flag, reports its scope and returns early.
 //!
 //! A wrapper around a scoped predicate does not inherit the scope, because the wrapper may read
 //! more of the state or negate the result.
@@ -20,8 +20,8 @@ pub enum Reads {
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// All running processes, and the progress of the client that starts after stabilisation
-    /// (`NewWork`). Only the goals of liveness properties use this variant.
+    /// The states of all running processes, and the progress of the `NewWork` client. That client
+    /// submits requests once faults end. Only liveness goals use this variant.
     Running,
     View,
     EachProcess,
@@ -33,11 +33,11 @@ pub enum Reads {
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Only whether the step passed one of the per-step assertions in `crate::promises`.
+    /// Only the result of one per-step assertion from `crate::promises`.
     Promise,
-    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The field
-    /// holds the address of each `Fairness::class` function that the check uses. If the search uses
-    /// the same functions, it runs the check directly on interned ids.
+    /// The predicate is the built-in check that renumbering ballots or terms preserves transitions.
+    /// The vector identifies the check's fairness assumptions by their `Fairness::class` addresses.
+    /// If the search has the same assumptions, it runs the check directly on interned ids.
     SameSteps(Vec<usize>),
 }
 
@@ -98,8 +98,8 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// Stores `reply()` and returns `true` if `ask` is querying the predicate at this address. Every
-/// predicate with a scope calls this function first, and skips its evaluation on `true`.
+/// If `ask` is querying the address `predicate`, stores `reply()` and returns `true`. Every scoped
+/// predicate calls this function first, and returns immediately if the result is `true`.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;
@@ -116,7 +116,7 @@ pub fn with_address<F>(function: impl FnOnce(usize) -> F) -> Arc<F> {
     Arc::new_cyclic(|this: &Weak<F>| function(this.as_ptr().addr()))
 }
 
-/// Builds a predicate that evaluates `$holds`. When [`ask`] queries its scope, it reports `$reply`.
+/// Builds a predicate that normally evaluates `$holds`, but answers [`ask`] with `$reply`.
 macro_rules! scoped {
     (|$($argument:ident: $type:ty),*| $holds:expr, $reply:expr) => {
         $crate::ids::scope::with_address(|this| {

@@ -1,7 +1,7 @@
 //! The transitions of a system that *settles*: its unreliable network becomes synchronous.
 //!
 //! 1. At first, the system runs in its [`Environment`](crate::Environment), within all bounds.
-//! 2. A process that is allowed to stay down forever may then crash, even beyond the crash limits.
+//! 2. Processes may then crash beyond the crash limits, if the model tolerates their loss.
 //! 3. The system stabilises. This loses the messages in flight, and crashed processes stay down.
 //! 4. From then on, each message to a running process arrives once, in any order. Timeouts, retries
 //!    and [new requests](crate::NewWork) occur only while no message is in flight. The model's
@@ -20,8 +20,8 @@ use super::tables::{Settles, Tables};
 use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
 
 impl Tables {
-    /// True if `self.settles` is set and the system has either stabilised or exceeded its crash
-    /// limits. In such states, the only safety check is `Invariants`, on the running processes.
+    /// True if the system has stabilised or exceeded its crash limits. Safety checks then cover
+    /// only the `Invariants` of running processes. Always false if `self.settles` is `None`.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -30,8 +30,8 @@ impl Tables {
                 || down > environment.down_max.into())
     }
 
-    /// Runs `search` with stabilisation disabled and the crash limits enforced. This is for
-    /// searches that cannot decide liveness.
+    /// Runs `search` on a system that never stabilises and never exceeds its crash limits. Only
+    /// liveness checks need those transitions.
     pub fn within_bounds<T>(&self, search: impl FnOnce() -> T) -> T {
         let pause = |is_paused| {
             let settles = self.settles.as_ref();
@@ -58,14 +58,14 @@ impl IdSystem<'_> {
             && (self.tables).has_left_bounds(Counters::read(state), self.down(state).len())
     }
 
-    /// The progress of the client that starts after stabilisation: 0 until its first request.
+    /// Counts the requests and responses of the post-stabilisation client (`NewWork`).
     #[inline]
     pub fn stage(&self, state: &[Id]) -> u8 {
         self.view(state[VIEW]).stage
     }
 
-    /// True if `action` submits a request of the `NewWork` client. False for the application's
-    /// retries and all other actions. `state` must have stabilised.
+    /// True if `action` submits a request from the post-stabilisation client (`NewWork`). A retry
+    /// of an application request does not count. `state` must have stabilised.
     #[inline]
     pub fn is_new_work(&self, state: &[Id], action: Action) -> bool {
         let Action::Submit(to, request) = action else {
@@ -95,8 +95,8 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.code.new_requests(state, &mut new);
-            // Once the `NewWork` client has started, its next request takes priority over timeouts
-            // and retries.
+            // After the post-stabilisation client's first request (`stage > 0`), its requests in
+            // `new` take priority over timeouts and retries.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();
@@ -127,7 +127,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// The action that crashes process `id` and loses no messages, as under `--network set`.
+    /// The action that crashes process `id` and leaves all its messages in flight.
     pub fn crash(&self, id: ProcessId) -> Action {
         Action::Crash(id, self.tables.intern_list(&[]))
     }

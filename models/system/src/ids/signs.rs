@@ -12,7 +12,7 @@ use super::{Action, Id};
 
 /// The fault in which a timer fires while a message is in flight.
 const FALSE_TIMEOUTS: &str = "false-timeouts";
-/// The fault in which a message is delivered while another is in flight on its link.
+/// The fault in which a message is delivered while a different one is in flight on the same link.
 const REORDERING: &str = "reordering";
 
 /// Whether a single run exercises all the features and faults in `signs`. Returns `None` if the
@@ -22,9 +22,9 @@ pub fn are_shown_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // Caches which `signs` (features and faults) each step exercises. The result depends on the
-    // acting process's state even if the step does not change it, so the key includes that state.
-    // For example, a Raft server grants or denies a pre-vote without changing state.
+    // Caches the `signs` that each step exercises. The key always includes the acting process's
+    // state, because that state matters even if the step leaves it unchanged. For example, a Raft
+    // server's state decides whether the server grants a pre-vote.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -53,7 +53,7 @@ pub fn are_shown_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // The search above skips some `Stabilise` steps, so it may miss a run if `stabilises` is set.
+    // The search skips some `Stabilise` steps. If the model has any, "not found" is inconclusive.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

@@ -50,8 +50,8 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Returns outbox `id` without its obsolete and lost messages. `Some(receiver)` restricts the
-    /// removal to messages for that process.
+    /// Removes the obsolete and lost messages from outbox `id`, and returns the new outbox. If
+    /// `receiver` is given, only messages to that process are removed.
     #[inline(always)]
     fn sweep(
         &self,
@@ -73,8 +73,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Whether the receiver's state lets `message` be discarded as obsolete. Unlike `is_spent`,
-    /// ignores the sender and the application. Always `false` if the model keeps obsolete messages.
+    /// Like `is_spent`, but tests only the rules' conditions on the receiver. Always `false` if the
+    /// model keeps obsolete messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -111,8 +111,8 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Returns a mask of the obsolescence rules whose condition on `party` holds for `message`.
-    /// `party` is the sender, the receiver or the application, and `part` is the id of its state.
+    /// Evaluates `Application::is_past_for_<party>` on `message`, and returns one bit per rule.
+    /// `party` is the sender, the receiver or the application. `part` is the id of its state.
     #[inline(always)]
     fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, party, part);
@@ -129,14 +129,14 @@ impl IdSystem<'_> {
     }
 }
 
-/// A direct-mapped cache of [`Code::past`](super::Code::past). Each slot packs a key and a result
-/// into one `u64`. Entries for the same process state are adjacent in memory, because a step looks
-/// up several messages of one process.
+/// A direct-mapped cache of the obsolescence tests ([`Code::past`](super::Code::past)). Each slot
+/// packs a key and a result into one `u64`. Entries for the same process state are adjacent in
+/// memory, because a step looks up several messages of one process.
 #[derive(Default)]
 pub(super) struct PastCache(Slots<u64>);
 
 impl PastCache {
-    /// The number of bits in a slot that hold the result. A wider result is not cached.
+    /// The number of bits in a slot for the mask of rules. A mask that does not fit is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
     /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.

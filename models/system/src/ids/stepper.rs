@@ -17,8 +17,8 @@ use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// Visits every state of `model`. `model` wraps a `Subject`, which has its own lists of properties
-/// and fairness assumptions. `properties` and `fairness` must be prefixes of those lists.
+/// Visits every state of `model`. `properties` and `fairness` must be prefixes of the corresponding
+/// lists in the `Subject` that `model` wraps.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -221,8 +221,8 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// A fast path for `Quotient::same_steps`, which checks on a sample that equivalent states have
-    /// the same transitions. `false` is inconclusive, so the caller must then run that check.
+    /// Checks that equivalent states have the same transitions, for a sample of states. This is
+    /// only a fast path: if it returns `false`, the caller must run `Quotient::same_steps`.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;

@@ -10,7 +10,7 @@ use crate::environment::cuts::{cuts, one_way_cuts};
 use crate::environment::{Environment, FullLinks, NetworkKind};
 
 impl IdSystem<'_> {
-    /// The state in which all processes have started.
+    /// Builds an initial state by starting every process. `view` is the application's state.
     pub fn initial(&self, view: Id, scratch: &mut Scratch) -> State {
         let tables = self.tables;
         let mut state = state::without_parts(view, Counters::default());
@@ -142,7 +142,7 @@ impl IdSystem<'_> {
         self.apply(state, action, next, scratch) && !self.overflows(next)
     }
 
-    /// Like [`step`](Self::step), but returns the next state, or `None` in place of `false`.
+    /// Like [`step`](Self::step), but returns the next state. `None` if `step` returns `false`.
     pub fn after(&self, state: &[Id], action: Action, scratch: &mut Scratch) -> Option<State> {
         let mut next = State::from_slice(state);
         self.step(state, action, &mut next, scratch).then_some(next)
@@ -243,13 +243,13 @@ impl IdSystem<'_> {
         })
     }
 
-    /// Sends the list `sent`, and returns whether the network accepted each message.
+    /// Returns one flag per message in `sent`: true if the network accepted the message.
     fn send_all(&self, in_flight: &mut Vec<Message>, sent: Id) -> Vec<bool> {
         let sent = self.tables.list(sent).iter();
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// Applies an action to everything but the processes. Returns the input for a process, if any.
+    /// Leaves all processes unchanged. If `action` has an input for a process, returns that input.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -329,7 +329,6 @@ impl IdSystem<'_> {
         Note::Step(process, input, accepted.unwrap_or_default())
     }
 
-    /// Whether a link is over capacity in an environment where full links block the sender.
     #[inline]
     fn overflows(&self, state: &[Id]) -> bool {
         let mut outboxes = parts(state).1.iter();
@@ -345,9 +344,9 @@ impl IdSystem<'_> {
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Without `keeps_spent`, only the links from `actor` can overflow. With it, obsolete
-        // messages stay in flight, and count towards a separate limit on each link. A step can make
-        // messages obsolete on other links too, so all links must be checked.
+        // Normally, only the outgoing links of `actor` can overflow. With `keeps_spent`, each link
+        // also holds obsolete messages, up to a separate limit. Check every link in that case,
+        // because a step can make other senders' messages obsolete.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

@@ -31,7 +31,7 @@ pub struct Tables {
     pub triggers_are_stable: bool,
     /// Whether only the first process may start elections.
     pub has_one_campaigner: bool,
-    /// Whether some step has failed one of the per-step assertions in [`crate::promises`].
+    /// True once a step has violated a [promise](crate::promises), an assertion on protocol steps.
     pub has_broken_promise: AtomicBool,
     /// The partial synchrony settings, if [`crate::settle`] was called.
     pub settles: Option<Settles>,
@@ -48,13 +48,13 @@ pub struct Tables {
 pub struct Settles {
     /// The sets of processes that may stay down. The list is closed under subsets.
     pub tolerated: Vec<ProcessSet>,
-    /// Whether some requests are retried.
+    /// Whether clients retry some requests after stabilisation.
     pub retries: bool,
-    /// The final value of [`ViewRecord::stage`], or 0 if no client starts after stabilisation.
+    /// The total number of requests and responses of the `NewWork` client, or 0 if there is none.
     pub last_stage: u8,
     /// Whether the safety search defaults to `Mode::Merging`, which over-approximates.
     pub prefers_merging: bool,
-    /// While set, the system cannot stabilise, and `tolerated` allows no extra crashes.
+    /// Disables the `Stabilise` action, and the crashes that `tolerated` allows beyond the budget.
     pub is_paused: AtomicBool,
 }
 
@@ -80,13 +80,13 @@ pub struct ProcessRecord {
     /// Whether the process is up and needs no flush before its next input.
     pub takes_input: bool,
     pub has_pending: bool,
-    /// Whether flushing the pending writes would make the disk equal to `Protocol::durable`.
+    /// True if the disk, once flushed, holds the state that `Protocol::durable` returns.
     pub reads_back: bool,
     /// The timers that are set.
     pub timers: Box<[Timer]>,
     /// The [`Outcome`] of each [`Input`].
     pub steps: Row<3, 8>,
-    /// The kind of each entry of `timers`. Needed only when timeouts are accurate.
+    /// The kind of each entry of `timers`. Needed only if the model rules out false timeouts.
     pub timer_kinds: OnceLock<Box<[TimerKind]>>,
     pub derived: Row<1, 4>,
 }
@@ -106,7 +106,7 @@ pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// Counts the requests and responses of the post-stabilisation [client](crate::NewWork).
+    /// The progress of the [`crate::NewWork`] client: its number of requests and responses so far.
     pub stage: u8,
     pub derived: Row<1, 4>,
 }
@@ -213,7 +213,7 @@ impl ViewRecord {
         }
     }
 
-    /// The transitions computed so far, as `(request or outputs, id of the next ViewRecord)`.
+    /// The cached transitions, each with the id of the resulting `ViewRecord`.
     pub fn known_steps(&self) -> Vec<(News, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
@@ -394,7 +394,7 @@ impl IdSystem<'_> {
         }))
     }
 
-    /// Adds a request or outputs to the application's history `view`, and returns the new id.
+    /// Records `news` in the application's history `view`. Returns the id of the resulting history.
     #[inline]
     pub fn view_after(&self, view: Id, news: News) -> Id {
         let (kind, argument) = match news {
@@ -405,7 +405,7 @@ impl IdSystem<'_> {
         row.derive(kind, argument, || self.code.view_after(view, news))
     }
 
-    /// Adds `message` to `in_flight`. Returns `false` instead if it would exceed `copies_max`.
+    /// Adds `message` unless `in_flight` already has `copies_max` copies. Returns true if added.
     pub fn send(&self, in_flight: &mut Vec<Message>, message: Id) -> bool {
         let message = self.tables.message(message).message;
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
@@ -420,7 +420,7 @@ impl IdSystem<'_> {
         let mut in_flight: Vec<Message> = new.collect();
         let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
         let kind = match tables.settles {
-            // Sort as a bag to keep duplicates, because each copy is delivered after stabilisation.
+            // Partial synchrony delivers every copy after stabilisation, so keep duplicates.
             Some(_) => NetworkKind::Bag,
             None => tables.environment.network,
         };

@@ -18,8 +18,7 @@
 //!   partitioned from the timer's owner. Quiescence does not imply this, because a live peer may be
 //!   silent while it waits for another process. Without partitions, this rule gives a perfect
 //!   failure detector (Chandra and Toueg, 1996).
-//! * A timer does not fire if a peer's [heartbeats](TimerKind::Heartbeat) restart it and those
-//!   heartbeats can arrive.
+//! * A timer does not fire while a reachable peer's [heartbeats](TimerKind::Heartbeat) restart it.
 //! * Only one process at a time may start an [election](TimerKind::Campaigns), because competing
 //!   elections could livelock. With [`Campaigns::InTurn`], the candidates take turns, which models
 //!   randomised timeouts. With [`Campaigns::Leader`], only the first live process campaigns, which
@@ -121,8 +120,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits the running timers of each process that can accept input. Skips the timers that
-    /// `Application::permits` rejects, unless `has_settled` is true.
+    /// Visits the running timers of each process that can accept input. `Application::permits`
+    /// filters the timers, but only until the system stabilises (`has_settled`).
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);
@@ -206,16 +205,15 @@ impl IdSystem<'_> {
         }
     }
 
-    /// True if `timer` is running, but accurate timeouts would not let it fire (`is_justified`).
+    /// True if `timer` is running and its timeout would be a false suspicion: see `is_justified`.
     pub fn is_premature(&self, state: &[Id], owner: ProcessId, timer: Id) -> bool {
         let process = parts(state).0[owner.index()];
         let mut timers = set_timers(process, self.process(process));
         timers.any(|set| set.timer.id == timer && !self.is_justified(state, set))
     }
 
-    /// Whether the timer may fire when timeouts are accurate. A `Suspects` timer requires that the
-    /// suspected peer is down or unreachable. Other timers require that no reachable peer sends
-    /// heartbeats that restart them.
+    /// True if an accurate timer may fire. For a `Suspects` timer, the suspected peer must be down
+    /// or unreachable. Any other timer may fire unless a reachable peer's heartbeats restart it.
     fn is_justified(&self, state: &[Id], set: SetTimer) -> bool {
         let counters = Counters::read(state);
         let is_cut = |from| counters.is_cut(self.tables.environment.one_way, from, set.owner);

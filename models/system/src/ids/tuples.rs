@@ -1,5 +1,5 @@
-//! Applies actions to *tuples*. A tuple is a state whose network keeps only the messages for which
-//! `Application::is_recorded` is true. Requires `NetworkKind::Set`.
+//! Applies actions to *tuples*: states that omit every message in flight, except the messages that
+//! `Application::is_recorded` selects. Requires `NetworkKind::Set`.
 
 use super::derived::Derived;
 use super::spent::Touched;
@@ -15,8 +15,8 @@ impl<'a> IdSystem<'a> {
             && !Counters::read(state).is_cut(one_way, message.from, message.to)
     }
 
-    /// Applies an enabled action to the state `tuple`, and writes the successor to `next`. Returns
-    /// every message sent. Only those that satisfy `is_recorded` are added to `next`.
+    /// Applies an enabled action, writes the successor state to `next`, and returns all sent
+    /// messages. A sent message enters the network of `next` only if it satisfies `is_recorded`.
     #[inline]
     pub(super) fn step_recording(
         &self,
@@ -64,7 +64,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// Returns a copy of the state `tuple` with `messages` added to its network.
+    /// Builds a full state by adding `messages` to the network of `tuple`.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {

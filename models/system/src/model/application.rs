@@ -83,8 +83,8 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether a step satisfies the named predicate. Predicate names follow `=>` in [feature
-    /// declarations](quorate_checker::entry::Family::FEATURES). The checker itself recognises
+    /// Whether a step satisfies `predicate`, which is a name written after `=>` in a [feature
+    /// declaration](quorate_checker::entry::Family::FEATURES). These predicates are built in:
     /// `crash`, `recovery`, `lost-write`, `loss`, `partition` and `healing`.
     fn recognises(&self, _predicate: &str, _action: &Action<P>, _events: &[Event<P>]) -> bool
     where
@@ -113,8 +113,8 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// Tests the sender's state. This is one of three tests that together make a message obsolete
-    /// under `rule` (see `spent_rules`). Once true for a sent message, it must stay true.
+    /// True if the sender's state meets the condition of `rule` for an obsolete message: see
+    /// `spent_rules`. Once the result is true for a sent message, it must stay true.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -139,8 +139,8 @@ pub trait Application<P: Protocol> {
 
     /// Like `is_past_for_sender`, but tests the client's history. Once true, it must stay true.
     ///
-    /// This is useful if processes forget old requests. In that case, only the history shows
-    /// whether a request can be submitted again.
+    /// Use this if processes forget old requests, so that only the client's history shows whether a
+    /// request can be submitted again.
     fn is_past_for_view(
         &self,
         _rule: usize,
@@ -150,9 +150,8 @@ pub trait Application<P: Protocol> {
         true
     }
 
-    /// Returns extra messages on which `System::check_forgetting` tests the rules for obsolete
-    /// messages. If the model renumbers ballots or terms, return every renumbered form that a
-    /// message in `sent` can take.
+    /// If the model renumbers ballots or terms, this must return every possible renumbering of the
+    /// messages in `sent`. `System::check_forgetting` tests the obsolescence rules on them too.
     fn with_other_numbers(
         &self,
         _sent: &[Interned<Envelope<P::Message>>],
@@ -160,16 +159,16 @@ pub trait Application<P: Protocol> {
         Vec::new()
     }
 
-    /// Whether this message is visible to [`scoped::recorded`](crate::scoped::recorded) properties.
-    /// Those properties may test for a message's absence, so one state subsumes another only if
-    /// both contain the same visible messages.
+    /// Whether [`scoped::recorded`](crate::scoped::recorded) properties can see this message. Those
+    /// properties may test for a message's absence. One state therefore subsumes another only if
+    /// both contain the same recorded messages.
     fn is_recorded(&self, _envelope: &Envelope<P::Message>) -> bool {
         false
     }
 
-    /// Gives a message an optional key. A search that over-approximates by merging states merges
-    /// two states only if their messages yield the same set of keys. A good key is a hash of what
-    /// the message reveals about the run so far.
+    /// Controls the precision of an over-approximating search. That search merges two states only
+    /// if their messages have the same set of keys. A good key is a hash of the facts that the
+    /// message reveals about the run so far.
     ///
     /// Any choice is sound. Too few distinct keys cause spurious violations, and too many leave
     /// more states to search.
@@ -177,9 +176,9 @@ pub trait Application<P: Protocol> {
         None
     }
 
-    /// A number that tends to grow as a process runs; by default, the size of its disk. The
-    /// subsumption search expands the states with the least progress first. Any measure is sound,
-    /// but a poor one can make the search ten times slower.
+    /// Estimates how far a process has advanced. The default is the size of its durable state. The
+    /// subsumption search expands the states with the least progress first. Every estimate is
+    /// sound, but a poor one can make the search ten times slower.
     fn progress(&self, process: Knowledge<'_, P>) -> u32 {
         size(process.durable)
     }

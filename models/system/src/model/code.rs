@@ -59,9 +59,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // `new_work` is a client that starts after stabilisation. Once it has begun,
-                // outputs are recorded only if the application retries requests, because retries
-                // depend on the recorded history (`view`).
+                // Once the post-stabilisation client (`new_work`) has begun, the application needs
+                // outputs only to decide which requests to retry.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {
@@ -255,7 +254,7 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Converts a step's id-based trace (`notes`) to typed events. This runs the protocol again,
+    /// Expands `notes`, the compact record of a step, into events. This runs the protocol again,
     /// because the tables cache only the result of a step.
     pub(crate) fn events(&self, system: (&P, &Tables), notes: Vec<Note>) -> Vec<Event<P>> {
         let mut events = Vec::new();

@@ -1,9 +1,9 @@
 //! Arranges the events of a run for a [sequence diagram](quorate_checker::sequence).
 //!
 //! Time runs downwards in rows, called *beats*. A beat shows one process at one moment, and a step
-//! may take several beats. An arrow starts where its message enters the network. If the message
-//! waits for a disk flush, that is the beat of the flush. The arrow ends where the message arrives
-//! or is lost. A message never arrives in the beat in which it was sent.
+//! may take several beats. An arrow starts where its message enters the network, which may be at a
+//! later disk flush. It ends where the message arrives or is lost. A message never arrives in the
+//! beat in which it was sent.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -115,8 +115,8 @@ trait Wording {
 }
 
 impl Script {
-    /// Formats `run` as text. `begins_late` means that the run omits the start-up of the processes.
-    /// Messages in flight in its first state are then drawn as sent at the top of the diagram.
+    /// Formats `run` as text. Set `begins_late` if the run begins after the processes have started.
+    /// The arrows of messages that are already in flight then start at the top of the diagram.
     fn of(
         (system, wording): (IdSystem<'_>, &dyn Wording),
         run: &IdRun,
@@ -453,8 +453,8 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Ends a message's arrow with a delivery or a loss. Among identical messages, picks the newest
-    /// on a `Set` network or for a loss in a crash. Otherwise picks the oldest in flight.
+    /// Ends a message's arrow. If the message was sent several times, ends the newest arrow when
+    /// the network is a `Set` or the step is a crash, and the oldest unfinished arrow otherwise.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;

@@ -1,8 +1,8 @@
 //! The fairness assumptions that liveness properties can use.
 //!
-//! An assumption groups actions into *classes*, and applies to each class separately. Classes are
-//! small (for example, one per timer), because an action can starve while others of its class are
-//! taken. Crashes, drops, partitions and stabilisation have no class, because they need not happen.
+//! An assumption groups actions into *classes*, and is fair to each class as a whole. An action can
+//! starve within its class, so classes are small (for example, one per timer). This module assumes
+//! no fairness for crashes, drops, partitions or stabilisation, because they need not happen.
 //!
 //! The assumptions use weak fairness. For strong fairness, write
 //! `Fairness { strength: Strength::Strong, ..System::deliveries() }`.
@@ -78,8 +78,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// The fairness assumptions for a `Quotient`, whose states are equivalence classes: messages
-    /// arrive, timers fire and writes become durable. If `recoveries` is set, processes recover.
+    /// The fairness assumptions for a `Quotient` model. Messages arrive, timers fire and writes
+    /// become durable. If `recoveries` is set, crashed processes also recover.
     ///
     /// Timers need strong fairness. If timeouts are accurate, timers fire only in quiescent states.
     /// A process that keeps sending then disables the other processes' timers again and again.

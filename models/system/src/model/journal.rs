@@ -129,7 +129,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         report(run, &step, &|state| self.beliefs(&self.typed(state)))
     }
 
-    /// Describes `action` and each of its events in a sentence.
     pub(crate) fn step_sentences(
         &self,
         narrator: &Narrator,

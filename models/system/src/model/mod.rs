@@ -38,7 +38,7 @@ use state::ViewMemo;
 pub use state::{InternedView, SystemState};
 use store::{Store, Stores};
 
-/// A protocol's processes in an environment, with an application above them.
+/// A model of a protocol's processes, their environment and a client application.
 ///
 /// This example checks that Paxos can choose 7 and no other value. Messages may be lost, duplicated
 /// and delayed, and one process may crash.
@@ -101,16 +101,16 @@ pub struct System<P: Protocol + 'static, A: Application<P> + 'static> {
     pub(crate) permuting: Option<Permuting<P, A>>,
     /// The renumbering of ballots or terms, set by [`crate::renumbering::quotient`].
     pub(crate) numbering: Option<QuotientBy<P, A>>,
-    /// Limits the elections before stabilisation.
+    /// Decides whether a process may start an election while the system has not stabilised.
     pub(crate) unstable_campaigns: Option<Guard<P, A>>,
-    /// Set by [`refinement::refine`].
+    /// The check against the abstract protocol, set by [`refinement::refine`].
     pub(crate) refinement: Option<Refinement<P>>,
     pub(crate) promises: Promises<P>,
     /// Selects the requests that the application keeps resubmitting.
     pub(crate) is_retried: Option<fn(&P::Request) -> bool>,
     /// An extra client, which submits requests only after stabilisation.
     pub(crate) new_work: Option<NewWork<P>>,
-    /// Set by [`System::map_requests`].
+    /// Edits the application's enabled requests. Set by [`System::map_requests`].
     pub(crate) more_requests: Option<MoreRequests<P, A::View>>,
 }
 
@@ -178,7 +178,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     ///
     /// # Panics
     ///
-    /// If the environment has no crash, or no recovery.
+    /// If the environment does not allow both crashes and recovery.
     pub fn allow_any_restarts(&mut self) {
         let environment = self.environment();
         assert!(
@@ -188,15 +188,15 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that the trigger of every leads-to property is false until the system stabilises.
-    /// The search reports a panic if a trigger holds earlier. If every liveness property is a
-    /// leads-to property, the search stores only post-stabilisation transitions.
+    /// Declares that no leads-to property is triggered before stabilisation. An earlier trigger is
+    /// reported as a panic. The declaration saves memory if all liveness properties are leads-to
+    /// properties, because the search then stores only post-stabilisation transitions.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Bounds the elections before stabilisation: a process's election timer fires only if `allows`
-    /// returns `true`. In a model with few ballots or terms, this saves some for later elections.
+    /// Until the system stabilises, an election timer fires only if `allows` returns `true`. Use
+    /// this to keep a bounded model from using up its ballots or terms before stabilisation.
     pub fn bound_unstable_campaigns(
         &mut self,
         allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,
@@ -275,7 +275,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             .is_cut(self.environment().one_way, from, to)
     }
 
-    /// Whether a flush would make each running process's disk equal to its `Protocol::durable`.
+    /// True if each running process's disk, once flushed, would match `Protocol::durable`.
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)

@@ -12,7 +12,7 @@ const REQUESTS_MAX: usize = 100;
 
 /// A client that makes one request after another once the network has [stabilised](super::settle).
 ///
-/// This client exposes a system that looks healthy but can no longer serve requests. It acts only
+/// It detects a system that looks healthy but can no longer serve requests. The client acts only
 /// while no message is in flight. Its first request may come after an arbitrary finite delay. After
 /// a response, it sends its next request before any timer fires.
 #[derive_where(Clone, Debug)]
@@ -26,9 +26,9 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// Creates a client with no requests yet. The checker requires a response to every request, and
-    /// reports the verdict under the name `property`. The client retries its current request if
-    /// `asks_again` returns true for an output.
+    /// Creates a client with no requests yet. `property` names the liveness property that every
+    /// request gets a response. The client retries its current request whenever a process emits an
+    /// output for which `asks_again` returns true.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -37,9 +37,9 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Appends a request. `choices` receives the running processes, and returns the possible
-    /// `(receiver, request)` pairs. An empty list makes the client wait. With symmetry, `choices`
-    /// must treat interchangeable processes alike.
+    /// Appends a request. `choices` maps the running processes to the possible
+    /// `(receiver, request)` pairs. The client waits while there are none. With symmetry, `choices`
+    /// must treat interchangeable processes alike. `is_response` identifies the response.
     ///
     /// # Panics
     ///

@@ -14,8 +14,8 @@ use crate::processes::Process;
 /// values. Use only one `Numbering` with each system.
 ///
 /// The search caches renamings, so a renaming may depend only on the set of numbers in the state
-/// and on [`Faults`]. To use another fact about a process, return it from `in_process` as an extra
-/// `Number`. A `Number` is `(value, tag)`, so give the fact a tag of its own.
+/// and on [`Faults`]. If a renaming needs more data about a process, `in_process` must encode that
+/// data as an extra `Number`: a `(value, tag)` pair with a tag that no ballot or term uses.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;

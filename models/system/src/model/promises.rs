@@ -24,7 +24,7 @@ use crate::processes::{Action, Event, InternedProcess, Process};
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
 type Cause<P> = (InternedProcess<P>, Happening<P>);
-/// A predicate on one transition of a process, which may span any number of `Protocol::step` calls.
+/// A predicate on one process transition. A transition makes zero or more `Protocol::step` calls.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
@@ -50,12 +50,12 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// The predicate passed to `audit_steps`. The `usize` is its bit in the masks of `broken`.
+    /// `(i, predicate)`, set by `audit_steps`. A failure of the predicate sets bit `i` in `broken`.
     audit: Option<(usize, Audit<P>)>,
     /// Maps `(process state, input)` to a bit mask. Bit `i` is set if that step violates `all[i]`.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as in an `ActorSystem`. Assertions run
-    /// only when a step is added to that cache, so `keeps_promise` must then add each step itself.
+    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Assertions run
+    /// only when a step enters that cache, so `keeps_promise` then caches each step explicitly.
     pub misses_steps: bool,
 }
 
@@ -64,7 +64,7 @@ impl<P: Protocol + 'static> Promises<P> {
         self.broken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs a step of a process by calling `take`, and records any failed assertions in `broken`.
+    /// Executes a process step through the callback `take`. Records failed assertions in `broken`.
     pub fn watch(
         &self,
         tables: &Tables,

@@ -1,8 +1,8 @@
 //! Checks that each step of a [`System`] is a sequence of actions of an abstract protocol.
 //!
-//! An [`Abstraction`] maps the events of a step to abstract actions, and the evaluator performs
-//! them. The abstract state is part of the system's state, so the search never merges paths whose
-//! abstract states differ. It is stored inside `SystemState::view`, so `System` keeps its type.
+//! An [`Abstraction`] maps the events of a step to abstract actions, which an `Evaluator` performs.
+//! The abstract state is part of the system's state, so the search never merges paths whose
+//! abstract states differ. Storing it in the field `SystemState::view` avoids a new `System` type.
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Property};
@@ -17,7 +17,7 @@ use crate::processes::{Action, Event, Process};
 /// performed, and that every process agrees with the resulting abstract state.
 pub const REFINES: &str = "refinement";
 
-/// The correspondence between a protocol and its abstract protocol.
+/// A refinement mapping from the protocol `P` to an abstract protocol.
 pub trait Abstraction<P: Protocol>: Send + Sync {
     /// The abstract protocol, with this instance's processes and quorums.
     fn evaluator(&self) -> &Evaluator;
@@ -31,7 +31,7 @@ pub trait Abstraction<P: Protocol>: Send + Sync {
     /// Performs the abstract actions for a submitted request. By default there are none.
     fn submitted(&self, _state: &mut AbstractState<'_>, _request: &P::Request) {}
 
-    /// Performs the abstract actions for `event`. `later` holds the events after it in its step.
+    /// Performs the abstract actions for `event`. `later` holds the step's remaining events.
     fn happened(&self, state: &mut AbstractState<'_>, event: &Event<P>, later: &[Event<P>]);
 
     /// Describes how a process disagrees with the abstract state, or returns `None` if it agrees.
@@ -47,7 +47,7 @@ struct Violation {
 
 type Performed = (&'static str, Vec<Element>);
 
-/// The abstract protocol's state, stored in each system state. A refinement violation freezes it.
+/// The abstract state, which each system state includes. It stops changing after a violation.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(crate) struct History {
     state: State,

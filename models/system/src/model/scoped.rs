@@ -5,7 +5,8 @@
 //! because millions of states share a few thousand process and application states.
 //!
 //! Subsumption skips a state if another state differs only by having more messages. This is sound
-//! for scoped properties, because they can test for a message's absence only through `recorded`.
+//! for scoped properties. Only the function `recorded` lets them test that a message is absent, and
+//! subsumption requires both states to agree on the messages that it exposes.
 //!
 //! This module builds ordinary [`Condition`]s, which every other checker accepts too. A closure
 //! that wraps a scoped predicate loses the scope: it runs on every state, and a note is printed.
@@ -39,9 +40,9 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a state condition with the scope `reads`. `has_witness(_, state, wanted)` must be true
-/// exactly if the user's predicate returns `wanted` for at least one argument in `state`. `wanted`
-/// is `false` for `All` (a counterexample), and `true` for `Any` (an example).
+/// Builds a state condition. `reads` declares which parts of a state it reads, such as each
+/// process. `has_witness(_, state, wanted)` must return whether the user's predicate equals
+/// `wanted` on some such part. `wanted` is `false` for `All`, and `true` for `Any`.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -108,7 +109,7 @@ pub fn pairs<P: Protocol + 'static, A: Application<P> + 'static>(
     })
 }
 
-/// A condition on each message in flight, with its sender and its receiver.
+/// A condition on each message in flight. `holds` gets the message, its sender and its receiver.
 pub fn messages<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Envelope<P::Message>, &Process<P>, &Process<P>),
@@ -152,7 +153,7 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
 }
 
 /// A condition on the application's state and the in-flight messages that satisfy
-/// [`Application::is_recorded`]. `holds` may test that one is absent, even under subsumption.
+/// [`Application::is_recorded`]. Testing for such a message's absence is sound under subsumption.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View, &[Interned<Envelope<P::Message>>]),
@@ -191,9 +192,9 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// Requires that the running processes eventually always satisfy `holds`. If all liveness
-/// properties use this function, the search can ignore the application's state and crashed
-/// processes after [stabilisation](crate::settle), unless requests are retried.
+/// Requires that, from some point on, the running processes always satisfy `holds`. After
+/// [stabilisation](crate::settle), the search can ignore crashed processes and the application's
+/// state, provided that all liveness properties use this function and no requests are retried.
 pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'static>(
     holds: predicate!(&[&Process<P>]),
 ) -> Condition<System<P, A>> {
@@ -217,13 +218,13 @@ pub fn recovery_reads_back<P: Protocol + 'static, A: Application<P> + 'static>()
 /// Declares that a property's state predicates do not read the network. Reading it then panics.
 ///
 /// Liveness goals, triggers and `Property::bound` count as state predicates. Step predicates are
-/// unaffected, and so are conditions that already have a scope.
+/// unaffected, and so are conditions that already declare what they read.
 pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // `ask` finds out which parts of a state `holds` reads. It needs a state, so defer it.
+        // Look up what `holds` declares that it reads. This is lazy, because `ask` needs a state.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()
@@ -284,8 +285,8 @@ pub(crate) fn map_functions<M: Model, N: Model>(
     }
 }
 
-/// Lifts a property from states to their equivalence classes, like [`Quotient::claim`]. Each
-/// predicate still declares what it reads, so the search can still cache its results.
+/// Converts a property of states into a property of their equivalence classes. Each predicate keeps
+/// its declaration of what it reads, so the search can still cache its results.
 pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<Quotient<System<P, A>>> {

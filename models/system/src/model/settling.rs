@@ -38,7 +38,8 @@ impl<P: Protocol> Default for Settling<P> {
 }
 
 impl<P: Protocol> Settling<P> {
-    /// Lets at most `count` processes of `among` stay down forever. Calls are cumulative.
+    /// Lets up to `count` processes in `among` stay down forever, in addition to the processes that
+    /// earlier calls allow.
     pub fn tolerating(mut self, count: usize, among: impl IntoIterator<Item = ProcessId>) -> Self {
         let among: ProcessSet = among.into_iter().collect();
         for id in among.iter() {
@@ -67,8 +68,8 @@ impl<P: Protocol> Settling<P> {
         self
     }
 
-    /// Makes the safety search over-approximate by default, by merging states that differ only in
-    /// their messages. This is useful if the application defines [`Application::merge_key`].
+    /// Makes the safety search merge states that differ only in their messages, by default. Merging
+    /// over-approximates. It is useful if the application defines [`Application::merge_key`].
     pub fn merging(mut self) -> Self {
         self.prefers_merging = true;
         self
@@ -193,9 +194,9 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Restricts where a safety property is checked. Before stabilisation, it is checked only within
-/// the crash limits. Afterwards, only per-process and per-pair invariants are checked, and only on
-/// running processes. For a liveness property, this function just clears `bound`.
+/// Restricts a safety property to the states within the crash limits, until stabilisation. After
+/// stabilisation, only per-process and per-pair invariants are checked, on the running processes. A
+/// liveness property only loses its `bound` field, so no model bound can excuse a violation.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {
@@ -212,8 +213,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     };
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // `ask` calls the predicate to learn which parts of a state it reads. Pass a real state,
-        // because a predicate that does not declare those parts is evaluated as usual.
+        // `ask` calls the predicate to learn which parts of a state it reads. The call needs a real
+        // state, because a predicate that declares no such parts will run its body.
         let is_of_processes = move |holds: &OnState<System<P, A>>, system: &System<P, A>| {
             *known.get_or_init(|| {
                 let call = || {

@@ -18,8 +18,8 @@ use crate::processes::{Network, Process, text};
 /// A handle to an interned `Application::View`, the history of requests and outputs.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The metadata of an `InternedView`. It holds the value's id, the refinement check's abstract
-/// state (if any), and the progress of the [`NewWork`](super::NewWork) client.
+/// The metadata of an `InternedView`: its id, its abstract state if refinement is checked, and the
+/// progress of the post-stabilisation [client](super::NewWork).
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,
@@ -37,19 +37,19 @@ pub struct SystemState<P: Protocol + 'static, A: Application<P> + 'static> {
     pub network: Network<P::Message>,
     /// The application's history of requests and outputs.
     pub view: InternedView<P, A>,
-    /// Crashes so far.
+    /// The number of crashes so far.
     pub crashes: u8,
     /// The number of messages dropped so far.
     pub drops: u8,
-    /// Partitions so far.
+    /// The number of network partitions so far.
     pub partitions: u8,
-    /// One side of the current partition, or empty if there is none. A two-way partition stores the
-    /// side without process 0. A [one-way](super::Environment::one_way) partition stores the side
-    /// that cannot receive.
+    /// One side of the current partition, or empty if there is no partition. In a two-way
+    /// partition, this is the side that excludes process 0. In a
+    /// [one-way](super::Environment::one_way) partition, it is the side that cannot receive.
     pub cut: ProcessSet,
     /// Whether the environment has stabilised.
     pub stable: bool,
-    /// The last process to campaign. Tracked only with accurate timers and `Campaigns::InTurn`.
+    /// The last process to start an election. Requires accurate timers and `Campaigns::InTurn`.
     pub campaigned: Option<ProcessId>,
 }
 

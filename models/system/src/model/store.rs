@@ -1,7 +1,7 @@
 //! Stores the typed value behind each id, and converts states between typed values and ids.
 //!
-//! The values are [`Interned`], so they are never freed. Each `System` has its own ids, and assigns
-//! its own id to a value that comes from another `System`.
+//! The values are [`Interned`], so they are never freed. Ids are local to one `System`, so a value
+//! from another `System` is interned again.
 
 use std::hash::Hash;
 use std::marker::PhantomData;

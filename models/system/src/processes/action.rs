@@ -23,8 +23,8 @@ pub enum Action<P: Protocol + 'static> {
     Crash(ProcessId, Envelopes<P::Message>),
     /// A process restarts from its disk.
     Recover(ProcessId),
-    /// The network partitions. A two-way partition stores the side without process 0. A
-    /// [one-way](crate::Environment::one_way) partition stores the side that cannot receive.
+    /// The network partitions. For a two-way partition, the field is the side without process 0.
+    /// For a [one-way](crate::Environment::one_way) partition, it is the side that cannot receive.
     Partition(ProcessSet),
     /// The partition heals.
     Heal,

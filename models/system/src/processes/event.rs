@@ -16,7 +16,7 @@ pub enum Event<P: Protocol> {
     Lost(ProcessId, RecordOf<P>),
     /// A message was sent. The flag is `false` if the message exceeded `copies_max` and was lost.
     Sent(Envelope<P::Message>, bool),
-    /// A message was lost: a full link dropped its oldest, or stabilisation emptied the network.
+    /// A message was lost, because it was the oldest on a full link or the system stabilised.
     PushedOut(Envelope<P::Message>),
     /// A process released an output to the application.
     Told(ProcessId, P::Output),

@@ -1,7 +1,7 @@
 //! Injects bugs into a protocol without changing its code.
 //!
 //! To inject a wrong decision, override one of the protocol's rules. For other bugs, [`Mutated`]
-//! can reorder or weaken effects, alter the state recovered from disk, or suppress a timer.
+//! can rewrite a step's sends and disk writes, alter the recovered state, or suppress a timer.
 
 use std::fmt::{self, Debug};
 
@@ -165,7 +165,7 @@ impl<P: Protocol> Protocol for Mutated<P> {
 /// A bug to inject.
 #[derive_where(Clone, Copy)]
 pub enum Bug<R: Copy, P: Protocol> {
-    /// One method of the protocol's rules is wrong. Holds that method's name and the faulty rules.
+    /// One method of the protocol's rules is wrong: `Rule(method name, faulty rules)`.
     Rule(&'static str, R),
     /// A step's effects, such as sends and disk writes, are altered or reordered.
     Effects(RewriteEffects<P>),

@@ -69,7 +69,7 @@ impl<M: Debug> Debug for Network<M> {
 }
 
 impl<M> Network<M> {
-    /// A dummy network to pass to code that must not read it. Reading it unwinds the stack.
+    /// A placeholder for code that must not read the network. A read unwinds, like a panic.
     pub(crate) fn hidden() -> Self {
         let outboxes = SmallVec::new();
         Self { outboxes }
@@ -171,8 +171,8 @@ impl<M: Data> Outbox<M> {
         beyond
     }
 
-    /// Lists every combination of messages that may be lost when the sender crashes.
-    /// `NetworkKind::Bag` loses any subset, `Fifo` a suffix of each link, and `Set` nothing.
+    /// Lists every combination of messages that may be lost when the sender crashes. A `Bag`
+    /// network may lose any subset, and `Fifo` may lose a suffix per link. `Set` loses nothing.
     pub fn parts(&self, kind: NetworkKind) -> Vec<Vec<Interned<Envelope<M>>>> {
         link::crash_losses(&self.in_flight, kind)
     }

@@ -21,8 +21,8 @@ use crate::ids::interned::{Identity, Interned};
 pub struct Process<P: Protocol> {
     /// The id of the process.
     pub id: ProcessId,
-    /// The volatile state, including unflushed disk records and the effects that wait for their
-    /// flush. `None` while the process is down.
+    /// The volatile state, or `None` while the process is down. It includes the unflushed disk
+    /// records, and the effects that are deferred until those records are flushed.
     pub driver: Option<Driver<P>>,
     /// The contents of its disk, without the pending records.
     pub durable: P::Durable,
@@ -62,7 +62,7 @@ pub enum Happening<P: Protocol + 'static> {
     Crash,
 }
 
-/// One call of [`Protocol::step`]. `effects` includes effects that are deferred until a disk flush.
+/// One call of [`Protocol::step`], with all its effects, even those deferred until a disk flush.
 #[derive_where(Debug)]
 #[non_exhaustive]
 pub struct ProtocolStep<'a, P: Protocol> {
@@ -185,7 +185,7 @@ impl<P: Protocol> Process<P> {
 }
 
 struct Surroundings<'a, P: Protocol> {
-    /// The callback, and the state that its next call receives as `ProtocolStep::before`.
+    /// The observer, and the protocol's state before the step that it will observe next.
     observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,
@@ -290,9 +290,9 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Returns `false` if `effect` is a redundant copy of an effect that awaits a flush in `queue`.
+    /// Returns `false` if `effect` is redundant. `queue` holds the effects that await a disk flush.
     ///
-    /// An output is redundant if an equal one is queued. So is a message on a `Set` network. On
+    /// An output is redundant if an equal one is queued. On `NetworkKind::Set`, so is a message. On
     /// other networks, a message is redundant only if `copies_max` copies await the same flush.
     /// Copies that await an earlier flush do not count: they may be delivered between the flushes.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
@@ -336,7 +336,7 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
 pub struct Knowledge<'a, P: Protocol> {
     /// The state of the process; `None` if it is down.
     pub state: Option<&'a P::State>,
-    /// The contents of its disk.
+    /// The contents of the process's disk.
     pub durable: &'a P::Durable,
 }
 

@@ -160,7 +160,7 @@ pub(crate) struct StateText {
     pub counters: Counters,
 }
 
-/// Formats the two sides of a partition. If it is one-way, the blocked senders come first.
+/// Formats a partition as `a | b`, or as `a ↛ b` if only messages from `a` to `b` are blocked.
 pub(crate) fn sides(cut: ProcessSet, is_one_way: bool, names: &[String]) -> String {
     let side = |is_beyond: bool| {
         let all = (0..).map(ProcessId).zip(names);
@@ -234,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // Links are unbounded, so the message was dropped at stabilisation.
+                    // 0 means unbounded links. Only stabilisation can have dropped the message.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }
@@ -248,7 +248,7 @@ impl Narrator<'_> {
         }
     }
 
-    /// A state as a table: the processes, the network, the application and the environment.
+    /// Formats `state` as a table of the processes, network, application and environment.
     pub fn beliefs(&self, state: &StateText) -> String {
         let widths = self.names.iter().map(String::len);
         let width = widths.fold("application".len(), usize::max);

@@ -3,13 +3,13 @@
 //! The [`Application`] supplies rules. A rule tests a message against its sender, its receiver and
 //! the *view* (the history of requests and outputs). The message is spent if it passes all three
 //! tests of some rule ([`System::is_spent`]). The *reduced model* removes spent messages at once.
-//! The *unreduced model* keeps them in flight, with a separate `link_max` capacity.
+//! The *unreduced model* keeps them in flight, but counts them separately for the `link_max` limit.
 //!
-//! * **Claim:** both models have the same states and steps, apart from spent messages (in flight or
-//!   awaiting a disk flush) and their deliveries and drops. They also become quiescent in the same
-//!   states, which matters because accurate timers wait for quiescence. So they agree on properties
-//!   of processes, views and unspent messages.
-//! * **Condition:** 1 to 4 below hold for each message and each rule that makes it spent.
+//! * **Claim:** the two models differ only in spent messages (in flight or awaiting a disk flush),
+//!   and in the steps that deliver or drop those. The models become quiescent in the same states,
+//!   which matters because accurate timers wait for quiescence. So they agree on properties of
+//!   processes, views and unspent messages.
+//! * **Condition:** items 1 to 4 below hold for each message and each rule that makes it spent.
 //! * **Checked:** by [`System::check_forgetting`], which runs the protocol's code after the search.
 //!
 //! # Conditions
@@ -29,8 +29,8 @@
 //!
 //! # Proof sketch
 //!
-//! By induction on a run of the unreduced model: the search found each state (minus its spent
-//! messages), the check covered those messages, and spent messages stay spent.
+//! Induction on a run of the unreduced model shows three facts. The search found each state, minus
+//! its spent messages. The check covered those messages. Spent messages stay spent.
 //!
 //! * *A step that neither delivers nor drops a spent message.* The reduced state has the same
 //!   process, timers, view and fault budgets, so the search took the same step. Spent messages that
@@ -49,7 +49,7 @@
 //! * [`Application::is_lost`] is an assumption of the model, and is not checked.
 //! * [`Application::withholds`] must not read the network. If a property reads the network, its
 //!   verdict does not cover spent messages. The check detects neither kind of read.
-//! * Dropping a spent message may use up the unreduced model's budget, which only disables steps.
+//! * Dropping a spent message may use up the unreduced model's drop budget. That adds no new step.
 //! * Senders and receivers are checked separately, so the cost is local states × messages. A
 //!   violation may thus involve local states that never occur together. To confirm a violation, the
 //!   checker searches for a run of the [unreduced model](System::whole).
@@ -71,7 +71,7 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are obsolete for some visited states of sender and receiver.
+    /// The number of messages that are obsolete in at least one combination of visited states.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
@@ -93,14 +93,14 @@ pub struct Violation<P: Protocol + 'static> {
 /// The reason why a message that is declared spent (obsolete) cannot safely be discarded.
 #[derive_where(Clone, Debug)]
 pub enum Fault<P: Protocol + 'static> {
-    /// The message is no longer obsolete after a step of its sender or receiver.
+    /// A step of the sender or the receiver makes the obsolete message relevant again.
     Revived {
         /// The process before the step.
         before: Process<P>,
         /// The process after the step.
         after: Process<P>,
     },
-    /// A request or an output causes the message to stop being obsolete.
+    /// Recording a request or an output in the history makes the obsolete message relevant again.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
@@ -118,7 +118,7 @@ pub enum Fault<P: Protocol + 'static> {
     },
     /// The message starts an endless chain of replies.
     Endless,
-    /// The receiver's own code panics.
+    /// The receiver panics while handling the message.
     Panics {
         /// The receiver before the delivery.
         receiver: Process<P>,
@@ -202,8 +202,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self
     }
 
-    /// True if this step keeps every spent (obsolete) message spent. If the step delivers one, its
-    /// only effect must be spent or lost replies. Use this on the unreduced model (`whole`).
+    /// Checks a step of the unreduced model (`whole`). True if spent (obsolete) messages stay
+    /// spent, and delivering a spent message causes nothing but replies that are spent or lost.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,

@@ -40,7 +40,7 @@ pub trait Forgetful: Model + Sized {
     /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
-    /// A property of the unreduced model: obsolete messages remain obsolete and have no effect.
+    /// A property of the unreduced model: a spent (obsolete) message stays spent and has no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The process names, indexed by id.
@@ -111,7 +111,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
 pub struct Finding<M: Model> {
     /// Whether the property holds, or `None` if it is undecided.
     pub holds: Option<bool>,
-    /// Whether the check was vacuous, because no message ever became obsolete.
+    /// True if no message ever became obsolete, so there was nothing to check.
     pub is_vacuous: bool,
     /// The violation, in sentences; empty if there is none.
     pub violation: Vec<String>,
@@ -152,9 +152,9 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// Checks that removing obsolete messages was sound. Gives no verdict unless `is_exhausted`. The
-/// callback `ask` returns the number of obsolete messages and describes the violation, if there is
-/// one. The callback `show` then searches the unreduced model for a counterexample.
+/// Checks that removing obsolete messages was sound. A verdict needs an exhaustive search.
+/// * `ask` returns the number of obsolete messages, and a description of the violation, if any.
+/// * `show` runs only after a violation. It searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
     ask: impl FnOnce() -> (usize, Option<Vec<String>>),

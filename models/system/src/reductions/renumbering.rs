@@ -33,8 +33,8 @@ pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
     Quotient::new(system, canonical)
 }
 
-/// Limits elections before stabilisation: an election timer may fire only if `allows` accepts the
-/// sorted list of the state's ballots or terms. Elections after stabilisation are unlimited.
+/// Limits elections until the system stabilises. An election timer may fire only if `allows`
+/// returns true for the sorted list of the state's ballots or terms.
 ///
 /// `allows` must give the same result for all equivalent states. [`same_steps`] checks this.
 ///
@@ -120,7 +120,7 @@ pub struct Renumbering<N> {
 }
 
 impl<N: Hash> Renumbering<N> {
-    /// Creates a renumbering. `System::renumbered` passes `numbers` to its callbacks.
+    /// Wraps `numbers`, the map that `System::renumbered` will pass to its callbacks.
     pub fn new(numbers: N) -> Self {
         let hash = content_hash(&numbers);
         Self { numbers, hash }
@@ -185,7 +185,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         recall_numbers(memo, self.id_of_process(process), || list(&process))
     }
 
-    /// The ballots or terms that `list` finds in a message. The result is cached per message.
+    /// Like `numbers_in_process`, but for a message. The result is cached per message.
     pub fn numbers_in_message(
         &self,
         envelope: Interned<Envelope<P::Message>>,
@@ -197,9 +197,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Renames the ballots or terms in `state`. `at(id)` gives the renumbering for process `id` and
-    /// its outgoing messages. The callbacks `process` and `message` apply a renumbering to one
-    /// value. Their results are cached.
+    /// Renumbers the ballots or terms in `state`. `at(id)` gives the renumbering for process `id`
+    /// and its outgoing messages. The callbacks `process` and `message` renumber one process and
+    /// one message. Their results are cached.
     pub fn renumbered<'a, N: 'a>(
         &self,
         state: &SystemState<P, A>,

@@ -109,8 +109,8 @@ impl ShardReport {
         format!("{self} is truncated: its last line is missing, so its job did not finish")
     }
 
-    /// Validates the report against `shard` and `statuses`, which come from its last line. Sets
-    /// each search's outcome from its exit status.
+    /// Validates the report against its last line, which supplies `shard` and `statuses`. Also sets
+    /// each search's outcome from the corresponding exit status in `statuses`.
     fn ended(mut self, shard: Shard, statuses: &[u8]) -> Result<Self, String> {
         if shard != self.header.shard {
             return Err(self.truncated());

@@ -83,7 +83,7 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // Only the default run ends with random walks (swarms). `check MODEL` reports only
+        // Random walks (swarms) follow only a `check` of all models. `check MODEL` reports only
         // exhaustive searches.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
@@ -287,9 +287,9 @@ impl Session<'_> {
     }
 }
 
-/// Checks an instance. If the state space looks unbounded (the depth grows, but the frontier does
-/// not), the search stops and a diagnosis is printed. The model may still be finite, so the search
-/// then restarts without that heuristic, unless it has already found a bug.
+/// Checks an instance. If the depth keeps growing but the frontier does not, the state space looks
+/// unbounded, so this stops the search and prints a diagnosis. If no bug was found, it then
+/// searches again without that heuristic, because the model may still be finite.
 fn check_with_diagnosis(
     planned: &Planned<'_>,
     engine: Engine,

@@ -51,8 +51,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Reports that Ctrl-C interrupted a series of searches. A shard's JSON report is deliberately
-    /// left without its closing line, so that `merge` rejects it.
+    /// Reports that Ctrl-C interrupted a series of searches. With `--shard`, the JSON report is
+    /// deliberately left unterminated, so that the `merge` command rejects it.
     pub fn interrupted(&self) -> Outcome {
         self.remark(&interrupt::sentence());
         interrupt::outcome()
@@ -71,8 +71,8 @@ impl<'a> Session<'a> {
         Part::begin(self.line, self.matches, work, total)
     }
 
-    /// Counts a finished search, and returns whether to skip the remaining searches. `is_fatal`
-    /// says whether this result triggers `--fail-fast`.
+    /// Records a search's outcome for the Ctrl-C summary. Returns true if the remaining searches
+    /// should be skipped: after Ctrl-C, or if both `is_fatal` and `--fail-fast` are set.
     pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
         interrupt::is_set() || self.fails_fast && is_fatal

@@ -122,8 +122,8 @@ impl Writer<'_> {
         let mut traces = Vec::new();
         for (number, property) in (1..).zip(&report.properties) {
             let name = format!("{name}.{number}");
-            // A counterexample to a reduction's soundness is a run of the unreduced model, so it is
-            // not replayed here.
+            // Skip the soundness checks of reductions. Their counterexamples are runs of the
+            // unreduced model, which is not replayed here.
             let address = (property.address.as_deref()).filter(|_| property.kind != "reduction");
             traces.push(self.trace(&selection, address, &name, &file)?);
         }

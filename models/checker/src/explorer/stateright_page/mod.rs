@@ -92,8 +92,8 @@ impl StaterightPage {
         Err(ServeError::Stateright(std::io::ErrorKind::AddrInUse.into()))
     }
 
-    /// Starts the search on the first call. If `target` names a property, such as the one that a
-    /// mutant must violate, the search ends once that property is decided.
+    /// Starts the search. Later calls do nothing. If `target` names a property, the search ends
+    /// once that property is decided.
     pub(super) fn begin(&self, target: Option<&str>) {
         self.has_begun.call_once(|| {
             let claims = self.searches.exhibit.claims();

@@ -149,9 +149,8 @@ impl Verdicts<'_> {
         }
     }
 
-    /// Labels the step of `listed`'s counterexample that follows the path `before`. The step gets a
-    /// label only if it enters the cycle, closes the cycle or misses a deadline. `steps` holds the
-    /// possible next steps.
+    /// `steps` holds the possible steps after the path `before`. Labels the one that the
+    /// counterexample of `listed` takes, if it enters the cycle, closes it or misses a deadline.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();

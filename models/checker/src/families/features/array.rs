@@ -1,5 +1,5 @@
 //! Reads and writes the covering array: the generated instances that together cover a model's
-//! feature combinations. The file also records which combinations (*cells*) have no instance.
+//! feature combinations (*cells*). The file also lists the combinations that no instance covers.
 
 use std::fmt::Write;
 
@@ -30,11 +30,11 @@ pub struct Row {
 #[derive(Clone, Default)]
 pub struct Array {
     pub rows: Vec<Row>,
-    /// The combinations that need larger bounds than the base instance before a single run can use
-    /// all their features. Each entry's `size` selects the smallest bounds that suffice.
+    /// The combinations whose features occur in one run only if the base instance's bounds are
+    /// raised. Each entry's `size` selects the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations whose features never all occur in the same run. Exhaustive searches proved
-    /// this for each instance size.
+    /// The combinations for which no single run uses all the features. An exhaustive search proved
+    /// this at each instance size.
     pub apart: Vec<Combination>,
     /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,
@@ -92,8 +92,8 @@ impl Array {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// Sets `combination.size` to the largest instance size that any subset of its features needs.
-    /// Returns `None` if the combination includes features that were never seen in the same run.
+    /// Sets `combination.size` to the maximum size among its subsets in `self.larger`. Returns
+    /// `None` if some subset of its features was never seen together in one run.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

@@ -1,7 +1,6 @@
 //! A set of protocol features to check together, plus at most one kind of fault.
 
-/// A choice of features, fault and instance size. Each is stored as an index into the model's
-/// [`Declaration`].
+/// A choice of features, fault and instance size, as indices into the model's [`Declaration`].
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub struct Combination {
     /// A bit for each feature.
@@ -31,8 +30,8 @@ impl Combination {
         self
     }
 
-    /// True if `self` has the fault and all the features of `other`. If `other` checks liveness,
-    /// `self` must check liveness too.
+    /// True if checking `self` also checks `other`: `self` has the same fault, has at least the
+    /// same features, and checks liveness if `other` does.
     pub fn covers(self, other: Self) -> bool {
         self.features & other.features == other.features
             && self.fault == other.fault

@@ -46,8 +46,8 @@ pub struct Declaration {
     pub generated_search: Option<Search>,
     /// The state limit for one generated instance of the default test tier (not `--deep`).
     pub instance_states_max: usize,
-    /// The state budget for one column of the coverage matrix (one fault, with either safety or
-    /// liveness). Once the budget is spent, the generator adds only required instances.
+    /// Limits the total states of the instances in one column of the coverage matrix (one fault,
+    /// with safety or liveness). Above the limit, the generator fills only `is_required` cells.
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,
@@ -170,8 +170,8 @@ impl Declaration {
         features.chain(combination.fault.map(|at| &self.faults[at]))
     }
 
-    /// Returns step predicates that detect the combination's features and fault. A run exercises
-    /// the combination if each predicate holds for some step of the run.
+    /// Returns predicates that detect a step's use of the features and fault in `combination`. A
+    /// run covers `combination` if each predicate holds for some step of the run.
     pub fn signs(&self, combination: Combination) -> Vec<Sign> {
         let signs = self
             .items(combination)
@@ -182,7 +182,7 @@ impl Declaration {
         signs.unique().collect()
     }
 
-    /// The flags of a combination, as on the command line.
+    /// The command-line flags that select the features, fault and instance size in `combination`.
     ///
     /// # Errors
     ///

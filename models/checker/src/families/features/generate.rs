@@ -3,8 +3,8 @@
 //! bounds that each cell needs, and then packs the cells into instances.
 //!
 //! Each instance has at most one fault, because a second fault can void a guarantee and so hide a
-//! bug. The cells of each fault are therefore covered separately, by a greedy algorithm. The result
-//! depends only on state counts, and not on time or threads.
+//! bug. A greedy algorithm therefore covers the cells one fault at a time. The result is
+//! deterministic: it depends on state counts, and not on timing or threads.
 
 use std::iter::once;
 use std::panic::resume_unwind;
@@ -18,8 +18,8 @@ use super::{Array, Combination, Generated, Matrix};
 use crate::reports::report::{Engine, Outcome};
 use crate::search::Settings;
 
-/// The state limit when searching for a run that uses all features of an instance. The limit is
-/// low, because every default check of the instance repeats that search.
+/// The state limit of the search for a run that uses all of an instance's features. The limit is
+/// low, because that search is repeated by default whenever the instance is checked.
 const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 
 /// An instance may exceed the state limit by this factor to cover a required combination.
@@ -78,8 +78,8 @@ pub fn generate(
     Ok(array)
 }
 
-/// True if a default instance must cover the combination `cell`. A single feature is required with
-/// every fault. A pair of features is required only in a fault-free safety check.
+/// True if the default instances must cover `cell`. They must cover each single feature under every
+/// fault. They must cover each pair of features only for safety, and only without faults.
 pub fn is_required(cell: Combination) -> bool {
     cell.features().count() == 1 || cell.fault.is_none() && !cell.is_live
 }
@@ -161,8 +161,8 @@ impl Column<'_> {
         true
     }
 
-    /// Adds instances that cover the feature combinations in `cells`. Once the state budget is
-    /// spent, only required combinations get a new instance.
+    /// Adds instances that cover the feature combinations in `cells`. Once the instances total
+    /// `column_states_max` states, a cell gets a new instance only if `is_required(cell)`.
     fn cover(&mut self, mut cells: Vec<Combination>) -> Result<(), String> {
         let declaration = self.given.declaration;
         let mut states = 0;
@@ -206,8 +206,8 @@ impl Column<'_> {
         }
     }
 
-    /// Returns the smallest instance that covers `cell`, and its state count. A required `cell`
-    /// that is `Unsuitable` on its own is retried with one more feature, such as a third process.
+    /// Returns the smallest instance that covers `cell`, and its state count. If `cell` is required
+    /// but its trial returns `Unsuitable`, retries with one more feature, such as a third process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR
@@ -231,9 +231,9 @@ impl Column<'_> {
         Ok(None)
     }
 
-    /// Greedily adds features to the instance `row` while it stays within the state limit. `open`
-    /// lists the combinations that are still uncovered. The feature that covers most of them is
-    /// tried first, and required combinations have extra weight.
+    /// Greedily adds features to the instance `row`, within the state limit. `open` lists the
+    /// uncovered combinations. The feature that covers the largest number of them is tried first. A
+    /// required combination counts four times.
     fn grow(
         &self,
         (mut row, mut states): (Combination, usize),

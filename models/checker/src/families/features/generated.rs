@@ -29,7 +29,7 @@ pub(crate) struct Generated {
 }
 
 impl Generated {
-    /// Builds an unnamed instance from `combination`. Uses symmetry reduction if that is sound.
+    /// Builds an unnamed instance with the features in `combination`. Uses symmetry if it is sound.
     ///
     /// # Errors
     ///
@@ -124,9 +124,9 @@ impl Generated {
         })
     }
 
-    /// Returns the safety properties that are expected to hold, and also the liveness properties if
-    /// `is_live` is set. Reachability properties and expected violations are left out, because a
-    /// generated instance may be too small to contain their witnesses.
+    /// Returns the properties that are expected to hold: safety, plus liveness if `is_live` is set.
+    /// Reachability properties and expected violations are left out, because a generated instance
+    /// may be too small to contain an example or a counterexample.
     fn guarantees(&self, model: &dyn AnyModel) -> Vec<ShownClaim> {
         let mut claims = model.exhibit(None).claims();
         claims.retain(|claim| {
@@ -185,8 +185,8 @@ impl Generated {
         // Drop vacuous verdicts. A liveness property whose trigger never occurs says nothing about
         // this combination.
         report.check.properties.retain(|property| !property.vacuous);
-        // Symmetry reduction reports the liveness properties as unchecked. Clear that list, because
-        // this instance checks only safety.
+        // Under symmetry reduction, `unchecked` lists the liveness properties. Clear it, because
+        // this instance is meant to check only safety.
         if engine == Engine::Quorate && !self.is_live {
             report.check.unchecked.clear();
         }

@@ -75,8 +75,8 @@ impl Matrix<'_> {
         self.instance(cell)
     }
 
-    /// Names the first instance that covers `cell` without `--deep`. A liveness check also counts
-    /// as a safety check, unless the model needs extra flags (assumptions) for liveness.
+    /// Returns the name of the first default instance that covers `cell`. A liveness instance also
+    /// covers the matching safety cell, unless the model needs extra assumptions for liveness.
     pub fn covering(&self, cell: Combination) -> Option<&'static str> {
         let mut rows = self.array.rows.iter();
         let row = match self.declaration.has_liveness_flags() {
@@ -96,8 +96,8 @@ impl Matrix<'_> {
     /// Names the instances that `--deep` checks. Combinations with equal flags share an instance.
     pub fn deep_instances(&self) -> Vec<String> {
         let (mut names, mut known) = (Vec::new(), HashSet::new());
-        // Deduplication keeps the first combination, so visit the stronger checks first: pairs
-        // before single features, and liveness before safety.
+        // Of several combinations with equal flags, only the first is kept. So visit the stronger
+        // ones first: feature pairs before single features, and liveness before safety.
         for (fault, is_live) in self.faults().cartesian_product([true, false]) {
             for cell in self.column(fault, is_live).into_iter().rev() {
                 if let Ok((sized, ..)) = self.deep_instance(cell)

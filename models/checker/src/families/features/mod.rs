@@ -1,9 +1,9 @@
 //! Instances that are generated from a model's features and faults.
 //!
-//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has a cell for each
-//! pair of features with each fault. An `Array` (a covering array) lists the default instances that
-//! cover these cells. `docs/evidence/combinations.md` describes the method, and `Family::FEATURES`
-//! documents the syntax.
+//! A `Declaration` turns a `Combination` of features into flags. The `Matrix` has one cell per
+//! (feature, feature, fault) triple. An `Array` is a covering array: a list of default instances
+//! that cover these cells. `docs/evidence/combinations.md` describes the method, and
+//! `Family::FEATURES` documents the syntax of declarations.
 
 use super::entry::Entry;
 
@@ -26,8 +26,8 @@ pub(crate) use matrix::{Coverage, Matrix};
 
 pub use crate::search::together::{Sign, occur_together};
 
-/// Lists the feature combinations that must be checked by default but have no generated instance.
-/// Combinations that are recorded as too large are left out.
+/// Lists the required feature combinations that no generated instance covers. A combination is
+/// exempt if it is listed in `Array::too_large`, or extends one that is.
 pub fn uncovered(entry: &dyn Entry) -> Vec<String> {
     let (declaration, array) = &declared(entry);
     let matrix = Matrix {

@@ -151,8 +151,8 @@ fn hash_of_characters(value: &dyn Debug) -> Fingerprint {
     fingerprint(&sum, Bits64)
 }
 
-/// Returns the fairness class of a delivery, which is a hash of its sender and receiver. `Debug`
-/// prints both before the field `msg`, so hashing stops there.
+/// Returns a delivery's fairness class: a hash of the sender and the receiver. Both precede the
+/// field `msg` in the action's `Debug` output, so that output is hashed only up to `msg`.
 fn link(action: &dyn Debug) -> Option<u64> {
     is_variant(action, "Deliver").then(|| {
         let mut hash = 0;

@@ -90,8 +90,8 @@ impl Recording {
         self.view().describe(self, &run)
     }
 
-    /// Prepares the recorded runs for the Explorer. Each run gets one property, whose
-    /// counterexample or example is exactly that run.
+    /// Prepares the recorded runs for the Explorer. Each run is shown as the example or
+    /// counterexample of a synthetic property.
     pub fn exhibit(self) -> Exhibit {
         let properties = self.runs.iter().enumerate().map(|(index, it)| {
             let last = (index, it.moments.len() - 1);

@@ -1,9 +1,9 @@
 //! Lays out a [`Sequence`] and draws it as SVG.
 //!
-//! A *lane* is the vertical lifeline of a process. A *beat* is a row with the events of one process
-//! at one moment. The lanes share the diagram's width. Rows are stacked, so texts never overlap.
-//! Text goes on the side of its lane that has more space, and wraps if necessary. Arrows pass
-//! behind the text.
+//! A *lane* is the vertical lifeline of a process. The lanes share the diagram's width. A *beat*
+//! holds the events of one process at one moment. Each beat has its own row, so labels never
+//! overlap. A label goes on whichever side of its lane has more space, and wraps if necessary.
+//! Arrows pass behind the labels.
 
 use crate::reports::shown::Colours;
 use crate::reports::svg::Svg;
@@ -181,8 +181,8 @@ impl<'a> Layout<'a> {
         (x, characters.max(CHARACTERS_MIN))
     }
 
-    /// Returns the x coordinate at which the arrow of a lost message ends. The arrow stops halfway
-    /// across the last gap before lane `to`.
+    /// Returns the x coordinate at which the arrow of a lost message ends: halfway between the
+    /// receiver's lifeline and the adjacent one on the sender's side.
     fn beside(&self, from: usize, to: usize) -> i32 {
         let neighbour = match from.cmp(&to) {
             std::cmp::Ordering::Less => self.lanes[to - 1],

@@ -13,8 +13,8 @@ pub(crate) use style::style;
 /// Both are numbered from 0.
 #[derive(Debug)]
 pub struct Sequence {
-    /// Whether the application has its own lifeline. If so, the legend has extra entries, such as
-    /// those for buffered disk writes.
+    /// True if the diagram has an extra lifeline for the application, which submits requests. The
+    /// legend then also has extra entries, such as those for buffered disk writes.
     pub has_application: bool,
     /// The processes' names.
     pub lanes: Vec<String>,

@@ -313,7 +313,7 @@ pub struct LogEntry {
 pub struct Mark {
     /// The index.
     pub index: u64,
-    /// The label. It may end with a process in brackets, as in `nextIndex[server 2]`. The Explorer
-    /// then shows the mark beside that process's log.
+    /// The label. If it ends with a process name in brackets, as in `nextIndex[server 2]`, the
+    /// Explorer shows it beside that process's log.
     pub name: String,
 }

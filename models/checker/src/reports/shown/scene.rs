@@ -40,7 +40,7 @@ impl InFlight {
 }
 
 /// A delivery, fault or repair that the user can trigger in the Explorer's picture of the cluster.
-/// The variant determines where the user clicks.
+/// The variant determines which element of the picture triggers it.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 #[non_exhaustive]

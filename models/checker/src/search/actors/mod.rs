@@ -4,22 +4,22 @@
 //! | --- | --- |
 //! | `model` | defines the runs and the properties under partial synchrony |
 //! | `ids` | gives ids to the model's values, caches its steps, and checks its symmetry |
-//! | `asynchronous` | searches the phase before stabilisation, using subsumption |
+//! | `asynchronous` | searches the phase before stabilisation, and skips subsumed states |
 //! | `stable` | searches the phase after stabilisation, from the states that `asynchronous` finds |
 //! | `rounds` | checks only safety, one term or ballot at a time |
 //! | `sampling` | simulates random runs with message delays |
 //! | `verdicts` | replays each example or counterexample in the `model` |
 //! | `plan`, `phases`, `reduced` | choose a method for each property, and run both phases |
-//! | `full` | visits every state, if a condition of the reductions fails |
+//! | `full` | visits every state, as a fallback if the reductions do not apply |
 //!
 //! # Terms
 //!
 //! * A *local state* is one actor's state, timers, storage and pending random choices.
 //! * A *tuple* is a state without its messages: the history, plus each actor's local state.
 //! * A *configuration* is a tuple after stabilisation, plus the set of actors that stay down.
-//! * An *exchange* is the sequence of deliveries between two timeouts, which takes no time. A
+//! * An *exchange* is the sequence of deliveries between two timeouts. Deliveries take no time. A
 //!   *cascade* is an exchange that never ends.
-//! * A state or step *shows* an invariant by violating it, and a `sometimes` goal by meeting it.
+//! * To *show* a property is to violate it (an invariant) or to satisfy it (a `sometimes` goal).
 
 mod asynchronous;
 mod full;

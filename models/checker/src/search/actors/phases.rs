@@ -1,9 +1,9 @@
 //! Alternates between two *phases*, so that a shallow liveness violation is found early. `prefix`
 //! explores the pre-stabilisation states, and `stable` explores the post-stabilisation states.
 //!
-//! The phases switch at fixed state counts, so the number of threads can affect only two things:
-//! which run is reported after a hash collision, and which other bugs have been found when a
-//! violation stops the search.
+//! The phases switch at fixed state counts, so results rarely depend on the number of threads.
+//! There are two exceptions. After a hash collision, the reported run may differ. If a violation
+//! stops the search, the other violations found by then may differ.
 
 use itertools::Itertools;
 
@@ -21,8 +21,8 @@ use crate::search::Settings;
 use crate::search::monitor::Monitor;
 use crate::search::synchronous::Mask;
 
-/// Below this many expanded states, the post-stabilisation phase runs whenever the count doubles.
-/// Later the count must grow by [`LATER_FACTOR`], because large sorted batches run faster.
+/// The post-stabilisation search runs each time the number of expanded states doubles. Above this
+/// number, the factor is [`LATER_FACTOR`] instead of 2, because large sorted batches run faster.
 const DOUBLING_MAX: usize = 1 << 14;
 const LATER_FACTOR: usize = 256;
 /// The number of states to process before checking again whether the search is over.
@@ -48,12 +48,12 @@ struct Phases<'a, 'b> {
     publish: Publish<'a>,
     prefix: Prefix<'b>,
     stable: Searches,
-    /// How many of the states found by `prefix` have been passed to `stable` as starting points.
+    /// The number of pre-stabilisation states that have been passed to the `stable` search.
     visited: usize,
     witnessed: Mask,
     /// The properties whose search is complete.
     complete: Mask,
-    /// `stable` starts from an empty network. If that could miss runs, this field says why.
+    /// The reason, if any, why it is unsound to start the `stable` search from an empty network.
     refusal: Option<String>,
 }
 
@@ -158,7 +158,7 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Explores the post-stabilisation runs from each state that is new since the last call.
+    /// Runs the post-stabilisation search from each state that `prefix` found since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,

@@ -1,4 +1,4 @@
-//! Describes a check without the model's types, and chooses a method for each property.
+//! Builds the `Plan` of a search: the properties to check, and the `Method` that decides each one.
 
 use itertools::Itertools;
 use stateright::actor::{self, Network};
@@ -20,7 +20,7 @@ use crate::search::synchronous::Mask;
 #[derive(Clone)]
 pub struct Down {
     pub actors: Vec<usize>,
-    /// The properties that tolerate the loss of these actors.
+    /// The properties that must hold even while these actors are down.
     pub properties: Mask,
 }
 
@@ -28,12 +28,12 @@ pub struct Down {
 pub enum Kind {
     EventuallyAlways,
     LeadsTo,
-    /// A placeholder with no liveness condition. The search checks only that the network always
-    /// drains and, if requested, that the safety properties hold.
+    /// No liveness condition. The search checks only that every chain of deliveries ends, and that
+    /// the safety properties in `Plan::throughout` hold.
     DeliveriesEnd,
 }
 
-/// A liveness property without the model's types.
+/// A type-erased liveness property.
 #[derive(Clone)]
 pub struct Goal {
     /// The property's index among the model's liveness properties.
@@ -46,15 +46,14 @@ pub struct Goal {
     pub deadline: Option<i64>,
     /// The client's retry interval, and the envelopes that it sends.
     pub client: Option<(Span, Vec<Id>)>,
-    /// Whether links are FIFO. Index 0 applies from stabilisation to the first timeout, and index 1
-    /// applies from then on.
+    /// Whether links are FIFO once the system is stable: `[before the first timeout, after it]`.
     pub is_ordered: [bool; 2],
-    /// Whether every actor's timers have their full duration left at stabilisation.
+    /// True if all timers have just been set when the system stabilises.
     pub has_fresh_timers: bool,
 }
 
 impl Goal {
-    /// Returns a copy without the liveness condition and the deadline. It allows the same runs.
+    /// Returns a copy that keeps the client and timing assumptions, but has no goal or deadline.
     pub fn never_due(&self) -> Self {
         Self {
             kind: Kind::DeliveriesEnd,
@@ -64,7 +63,7 @@ impl Goal {
     }
 }
 
-/// A type-erased check. Unless noted otherwise, bit `i` of a mask stands for selected property `i`.
+/// What a search checks. Unless noted otherwise, bit `i` of a mask means `properties.names[i]`.
 #[derive(Clone)]
 pub struct Plan {
     pub properties: Properties,
@@ -77,21 +76,20 @@ pub struct Plan {
     /// The safety properties that are checked both before and after stabilisation.
     pub throughout: Mask,
     pub crashes_max: usize,
-    /// True if the search discards obsolete messages during an *exchange* (the deliveries between
-    /// two timeouts). Requires timer durations, and a `spent` predicate to identify those messages.
+    /// True if the search discards obsolete messages while it explores the deliveries between two
+    /// timeouts. Requires timer durations, and a `spent` predicate to identify those messages.
     pub forgets_in_exchanges: bool,
     /// True if the user declared that the model's predicates ignore the network (`ignore_network`).
     pub is_declared: bool,
     /// The leads-to properties. Bit `i` stands for the model's liveness property `i`.
     pub leads_to: Mask,
-    /// The sets of crashed actors that the selected liveness properties tolerate. Set 0 is empty.
+    /// The sets of crashed actors under which liveness is checked. `downs[0]` has no actors.
     pub downs: Vec<Down>,
-    /// The sets of crashed actors under which safety is checked after stabilisation. They come from
-    /// all liveness properties, even unselected ones. Bit `i` of `Down::properties` stands for
-    /// `goals[i]`. A property without a client is represented by the last entry of `goals`.
+    /// Like `downs`, for checking safety after stabilisation. Every liveness property contributes
+    /// its sets, even if that property is not being checked. Bit `i` of `Down::properties` selects
+    /// the client of `goals[i]`. The bit of the last goal means no client.
     pub safety_downs: Vec<Down>,
-    /// One entry per liveness property, plus a final `Kind::DeliveriesEnd` entry. Empty if timers
-    /// have no durations.
+    /// One entry per liveness property, then one of `Kind::DeliveriesEnd`. Empty in untimed models.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }
@@ -127,8 +125,7 @@ fn method<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Inverts `properties`, which pairs each property's index with the sets of crashed actors that it
-/// tolerates. The result has one entry per distinct set.
+/// Groups the properties by set of crashed actors. Each input is `(property index, its sets)`.
 fn downs<'a>(properties: impl Iterator<Item = (usize, &'a [Vec<actor::Id>])>) -> Vec<Down> {
     let mut all = vec![Down {
         actors: Vec::new(),

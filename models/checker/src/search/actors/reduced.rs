@@ -81,8 +81,8 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
-/// Searches with symmetry reduction over `sets` of interchangeable actors, and retries without it
-/// if it may have caused a failure. Returns the report's note on symmetry.
+/// Searches with symmetry reduction over `sets` of interchangeable actors. If the search fails and
+/// symmetry may be the cause, retries without symmetry. Returns a note on symmetry for the report.
 fn search(
     (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
     settings: &Settings<'_>,
@@ -133,8 +133,8 @@ fn search(
 ///
 /// # Errors
 ///
-/// If the model needs a search without subsumption. For example, if the model panics, only such a
-/// search can report the run that leads to the panic.
+/// If the model needs a search without subsumption. A model that panics is one example, because
+/// this search cannot report the run that leads to the panic.
 pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     _shared: &Arc<PartialSynchrony<A, C, H>>,
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
@@ -234,7 +234,7 @@ pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: Hist
     let mut phased = PartialSynchrony::new(Arc::clone(model));
     let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
     let phased = Arc::new(phased);
-    // Replay the run to get exact `ActorModel` states, which also record the last delivery.
+    // Replay the run to restore the last delivered message, which `ActorModel` states record.
     let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
         let mut own = Run::of(run.initial.actors);
         for (action, _) in run.steps {

@@ -14,25 +14,25 @@ use crate::search::segmented::BitSet;
 use crate::search::stepper::Plane;
 use crate::search::visited::Number;
 
-/// An interrupted search with more states than this skips liveness, so that it ends quickly.
+/// After Ctrl-C, liveness is skipped if there are more states than this, so that the exit is quick.
 const INTERRUPTED_STATES_MAX: usize = 50_000;
 
 /// The raw results of a search. They refer to states by index, and contain no model types.
 pub(super) struct Searched {
     pub explored: Explored,
     pub end: End,
-    /// One entry per property, which is `None` unless it is a liveness property.
+    /// The result for each property, by index. Only liveness properties have `Some`.
     pub decisions: Vec<Option<Decision>>,
     pub memory: Memory,
 }
 
-/// The result for a liveness property, combined over all its `Case`s.
+/// The overall result for a liveness property, whose parts may be checked separately (see `Case`).
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,
     /// Whether unexplored states could violate the property.
     pub is_open: bool,
-    /// The shortest path on which the model hits one of its bounds before the goal holds.
+    /// The shortest path that hits a model bound (such as a maximum term) with the goal unmet.
     pub to_bound: Option<Vec<Number>>,
     /// Whether the property holds vacuously.
     pub is_vacuous: bool,
@@ -154,8 +154,8 @@ impl Search<'_> {
         )
     }
 
-    /// Returns `None` if the search did not record which states satisfy the property's predicates.
-    /// That happens if the option `stop_at` selects another property.
+    /// Collects the sets of states that satisfy a liveness property's predicates. Returns `None` if
+    /// they were not recorded, which happens if the option `stop_at` selects another property.
     fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);

@@ -27,8 +27,8 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     next: Frontier<S::Word>,
 }
 
-/// States that await expansion. `words` concatenates their encodings. `numbers` holds their ids in
-/// the visited table, which may change when their breadth-first level is complete.
+/// States that await expansion. `words` concatenates their encodings. `numbers` holds their
+/// provisional ids in the visited table, which `Level::number` maps to final ids.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,
@@ -200,8 +200,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             self.successors.list.clear();
             let mut visitor = search.visited.visitor();
             for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
-                // `caught_at` is the lowest number of a state in which the model has panicked. Only
-                // that panic is reported, so states with higher numbers are skipped.
+                // If the model panics in several states, only the lowest-numbered one (`caught_at`)
+                // is reported. States with higher numbers can therefore be skipped.
                 if number <= search.caught_at.load(Ordering::Relaxed) {
                     let begin = self.successors.list.len();
                     let is_complete = self.generate(state(at), number);
@@ -226,8 +226,8 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         search.expanded.fetch_add(numbers.len(), Ordering::Relaxed);
     }
 
-    /// Generates the successors of `state`. Also records which liveness predicates (`planes`) are
-    /// true in `state`. Returns `false` if the model panicked.
+    /// Generates the successors of `state`, and records which liveness predicates hold in `state`.
+    /// `search.planes` lists those predicates. Returns `false` if the model panicked.
     fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
         let search = self.search;
         self.successors.begun = 0;

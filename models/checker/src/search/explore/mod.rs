@@ -102,7 +102,7 @@ struct ClaimOutline {
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
     ends_search: bool,
-    /// Whether the property is expected to hold. `None` for a reachability property.
+    /// True if a counterexample would be unexpected. `None` for a reachability property.
     refutes: Option<bool>,
 }
 
@@ -167,9 +167,9 @@ struct Caught {
 /// Where the model's code panicked.
 #[derive(Clone, Copy)]
 enum Place {
-    /// While listing the initial states (`None`), or checking the initial state with this index.
+    /// In `init_states` (`None`), or while checking initial state `i` (`Some(i)`).
     Initial(Option<usize>),
-    /// While expanding this state, after starting this many of its actions.
+    /// While expanding a state. The fields are its id and the number of actions started so far.
     Expanding(Number, usize),
 }
 
@@ -180,7 +180,6 @@ pub fn panic_message(panic: &(dyn Any + Send)) -> String {
     text.unwrap_or_else(|| "a panic without a message".to_owned())
 }
 
-/// The part of a search that needs the model's types. It keeps the states of the frontier.
 trait Expands: Sync {
     /// Generates the initial states.
     fn begin(&self);
@@ -202,15 +201,14 @@ struct Search<'a> {
     visited: Visited,
     classes: Classes,
     witnesses: Vec<Mutex<Option<Witness>>>,
-    /// For each property, whether an example or a counterexample exists at a lower depth. If so,
-    /// the property is not checked again, because the search wants only a shortest run.
+    /// For each property, true if an earlier breadth-first level had an example or a
+    /// counterexample. Such a property is not checked again, because only a shortest run is wanted.
     found: Vec<AtomicBool>,
     unique: AtomicUsize,
     generated: AtomicUsize,
     cut: AtomicUsize,
     depth: AtomicUsize,
     expanded: AtomicUsize,
-    /// Why the search stopped before its end, if it did.
     stopped: OnceLock<End>,
     /// The panic to report, if the model has panicked. See `caught_in`.
     caught: Mutex<Option<Caught>>,
@@ -226,7 +224,7 @@ struct Other {
     reports: Receiver<std::thread::Result<Part>>,
 }
 
-/// The data that one worker collects on one level for the liveness check.
+/// The liveness data that one worker collects from one breadth-first level.
 #[derive(Default)]
 struct Part {
     /// The outgoing edges of the states that the worker has expanded.
@@ -378,8 +376,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Finishes a breadth-first level by giving its new states their final ids. If liveness is
-    /// checked, also adds the steps in `parts` (the workers' results) to the graph.
+    /// Assigns permanent ids to the states that the current breadth-first level discovered. In a
+    /// liveness check, also adds the workers' edges (`parts`) to the graph.
     fn settle(&self, explored: &mut Explored, parts: Vec<Part>) -> Level {
         let first = explored.parents.len();
         explored.levels.push(first);
@@ -420,8 +418,8 @@ impl<'a> Search<'a> {
         is_over
     }
 
-    /// Whether every property has an example or a counterexample. The symmetry check (`SYMMETRIC`)
-    /// is exempt, because examples and counterexamples are real even if the symmetry is wrong.
+    /// True if every property except the symmetry check has an example or a counterexample. That
+    /// check need not finish, because the runs found are real even if the model is not symmetric.
     fn is_decided(&self) -> bool {
         let mut found = self.claims.iter().zip(&self.found);
         found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
@@ -438,7 +436,7 @@ impl<'a> Search<'a> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
-    /// Records a panic in the model. Keeps only the first panic, ordered by state and then action.
+    /// Records the model's panic. If there are several, the lowest (state id, action index) wins.
     fn caught_in(&self, place: Place, message: String) {
         let rank = |place| match place {
             Place::Initial(_) => (0, 0),

@@ -22,7 +22,7 @@ const NOT_DETERMINISTIC: &str = "a visited state cannot be reached again: the mo
 /// How many times a step is repeated to detect nondeterminism.
 const TRIES: usize = 32;
 
-/// A replay that does not match the search.
+/// The error when the model fails to reproduce a run that the search found.
 struct Diverged<M: Model> {
     /// The steps so far. `None` if the initial state differs.
     run: Option<Run<M>>,
@@ -223,15 +223,15 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
             Witness::Step(from, to) => (from, Some(to)),
         };
         let mut run = self.follow_way(&way_to(state, explored))?;
-        // Several actions may lead to `to`. Choose one that is an example or a counterexample.
+        // Several actions may lead to `to`. Choose one that witnesses the step property.
         if let Some(to) = step_to {
             let at = run.last();
             let is_wanted = |(action, next): &(M::Action, M::State)| {
                 (self.fingerprint)(next) == to
                     && (property.condition).is_shown_by_step(self.model, at, action, next)
             };
-            // If an action has no next state, some searches check step properties on a self-loop
-            // instead. Try those self-loops too.
+            // Some searches treat an action as a stuttering step if `next_state` returns `None`.
+            // The witness may be such a step.
             let stuttering = || {
                 let stays = (self.fingerprint)(at) == to;
                 let action = stays.then(|| stuttering_witness(self.model, property, at))??;
@@ -245,7 +245,7 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
         Ok(run)
     }
 
-    /// The steps from a state. They are computed lazily, because a later step may panic.
+    /// The iterator is lazy, because an action that the replay does not need may panic.
     fn steps_from(&self, state: &M::State) -> impl Iterator<Item = (M::Action, M::State)> {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);

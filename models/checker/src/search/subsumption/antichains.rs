@@ -29,7 +29,7 @@ fn may_be_within(one: Bits, other: Bits) -> bool {
 
 /// Operations on message sets. Each search chooses its own encoding.
 pub trait MessageSets {
-    /// Prepares to compare `set` with other sets.
+    /// Prepares `set` for use as the `selected` argument of `is_subset` and `is_superset`.
     fn select(&mut self, set: &[Id]);
 
     /// Whether `selected` is a subset of `other`.
@@ -38,8 +38,8 @@ pub trait MessageSets {
     /// Whether `selected` is a superset of `other`.
     fn is_superset(&self, selected: &[Id], other: &[Id]) -> bool;
 
-    /// Finds the first set in `_others` that can be merged with `_set`, and returns their union.
-    /// `Antichains::insert` calls this only if `merges` is true.
+    /// Returns the union of `_set` and the first set in `_others` that can be merged with it.
+    /// `Antichains::insert` calls this method only if its `merges` argument is true.
     fn merged<'a>(
         &mut self,
         _set: &[Id],
@@ -67,8 +67,8 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The state's message set, under each permutation of processes that yields the canonical
-    /// `tuple`. Equal sets appear once.
+    /// The distinct permuted copies of the state's message set. There can be several, because
+    /// several permutations of processes can yield the same canonical `tuple`.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 

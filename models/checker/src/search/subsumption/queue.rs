@@ -5,26 +5,25 @@ use std::collections::BinaryHeap;
 
 use super::antichains::{Antichains, Number};
 
-/// The batch size is the number of states expanded so far, divided by this. A larger batch would
-/// waste work on states that are about to be subsumed.
+/// A batch holds one state per `BATCH_DIVISOR` states expanded so far. A larger batch would waste
+/// work on states that are about to be subsumed.
 const BATCH_DIVISOR: usize = 256;
 const BATCH_MAX: usize = 4096;
 
-/// The queue normally picks the state in which the protocol has made the least progress. Once in
-/// this many picks, it takes the shallowest state instead. A buggy protocol can have infinitely
-/// many low-progress states, which would otherwise keep the search from reaching a violation.
+/// One pick in `BY_DEPTH_EVERY` takes the shallowest state. The other picks take the state with the
+/// least protocol progress. Picking by progress alone might never reach a violation, because a
+/// buggy protocol can have infinitely many low-progress states.
 const BY_DEPTH_EVERY: usize = 32;
 /// Beyond this depth, the state space is probably infinite, so the queue turns breadth-first.
 const DEPTH_MAX: u32 = 256;
 
-/// The states that wait for their expansion.
+/// A priority queue of unexpanded states.
 #[derive(Debug, Default)]
 pub struct Queue {
     /// Pops the state with the lowest `Candidate::progress`. Ties go to the state with the most
     /// messages, and then to the state that was stored first.
     by_progress: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     by_depth: BinaryHeap<Reverse<(u32, Number)>>,
-    /// Whether each state was expanded.
     is_taken: Vec<bool>,
     taken: usize,
     is_too_deep: bool,

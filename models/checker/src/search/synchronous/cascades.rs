@@ -4,20 +4,19 @@
 //! deliveries go on forever, each process eventually stays in one strongly connected component
 //! (SCC) of its graph. Some messages must then cause each other in a cycle within those SCCs.
 //!
-//! The test looks for such a message cycle in each reachable combination of SCCs, one per process.
-//! Testing all combinations together would give spurious cycles.
+//! The test looks for such a message cycle separately in each reachable combination of SCCs (one
+//! SCC per process). Merging the combinations would give spurious cycles.
 //!
-//! A message can arrive infinitely often only if it is reachable from a message cycle. The test
-//! therefore removes the edges that deliver other messages, and looks again. Removing edges may
-//! split an SCC. A process can stay in only one of the smaller SCCs, so the test tries each one.
+//! Only a message that a cycle causes, directly or indirectly, can arrive infinitely often. The
+//! test therefore removes the edges that deliver all other messages, and repeats. If this splits an
+//! SCC, the test tries each part separately, because a process eventually stays in one part.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
 
 use super::tarjan::components;
 
-/// A step that a process takes in response to a message, without a timeout. States and messages are
-/// identified by unique ids.
+/// A process's step on receiving a message. States and messages are given by unique ids.
 #[derive(Clone, Debug)]
 pub struct Reaction {
     /// The states of the process before and after the step.
@@ -210,7 +209,7 @@ mod tests {
         assert!(is_endless_with(reaction([2, 3], high, &[chunk, reset])));
     }
 
-    /// Whether two processes with three states each can pass a single message around forever.
+    /// True if some chain of reactions never ends. Assumes two processes, each with three states.
     fn circulates(reactions: &[Reaction]) -> bool {
         let node = |states: [usize; 2], message| (states[0] * 6 + states[1]) * 6 + message;
         let mut edges = Vec::new();

@@ -54,7 +54,7 @@ impl Part {
         parts
     }
 
-    /// Finds a strongly connected subgraph with a fair cycle through a node satisfying `is_wanted`.
+    /// Finds a strongly connected subgraph that has both a fair cycle and an `is_wanted` node.
     pub fn fair(
         &self,
         component: &Component<'_>,
@@ -66,8 +66,8 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // Symmetry reduction may rename processes along an edge. That changes a fairness
-            // class's `action` but not its `kind`, so compare only kinds if some edge renames.
+            // Symmetry reduction may rename processes along an edge (`permutes`). Fairness classes
+            // are then compared by `kind` alone, because renaming changes their `action`.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));
@@ -84,8 +84,8 @@ impl Part {
         None
     }
 
-    /// Returns a run to `member`, followed by a cycle back to `member`. The cycle takes an edge of
-    /// every fairness class in this subgraph. The subgraph must be strongly connected.
+    /// Returns a run to `member`, followed by a cycle back to `member`. This subgraph must be
+    /// strongly connected. The cycle covers the fairness classes of all the subgraph's edges.
     pub fn lasso(&self, component: &Component<'_>, member: usize) -> Trace {
         let mut states = [component.way(), vec![component.node(0)]].concat();
         let whole = Self::of(component, 0..component.size());

@@ -1,14 +1,14 @@
 //! Liveness under partial synchrony: after stabilisation, timers fire only on an empty network.
 //!
 //! * **Claim:** the liveness search may start from each reachable state with its network emptied.
-//!   This skips the deliveries between stabilisation and the first timeout. They are also steps of
-//!   the asynchronous system, so the safety search has already found the resulting process states.
+//!   This skips the deliveries between stabilisation and the first timeout. Those deliveries are
+//!   also asynchronous steps, so the safety search has already found the resulting process states.
 //! * **Condition:** no bound disables a delivery, and the network drains. In "P leads to Q", P (the
 //!   trigger) stays true until Q (the goal) holds. `docs/evidence/reductions.md` has the full list.
 //! * **Check:** `cascades` tests that the network drains. The caller checks bounds and triggers.
 //!
-//! Fairness is strong: a fair cycle takes an action of each [`Class`] that is enabled anywhere on
-//! the cycle. A system whose timers fire in round-robin order needs no fairness classes.
+//! The search assumes strong fairness. If a [`Class`] of actions is enabled in some state of a fair
+//! cycle, the cycle takes one of those actions. Round-robin timers need no fairness classes.
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 
@@ -38,11 +38,11 @@ pub fn each(mut mask: Mask) -> impl Iterator<Item = usize> {
 pub enum Stop {
     /// A run has too many steps or too many messages in flight, and may grow forever.
     Grows,
-    /// The time or the memory is used up, or the user has interrupted.
+    /// The search hit its time or memory limit, or the user interrupted it.
     Limit,
 }
 
-/// The transition system after stabilisation, in which timers fire only on an empty network.
+/// The transition system after stabilisation. Timers fire only when no message is in flight.
 pub trait Synchronous {
     /// Appends the steps from a state.
     fn steps(&mut self, state: Node, steps: &mut Vec<Edge>) -> Result<(), Stop>;
@@ -57,8 +57,8 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case number of timeouts until a liveness goal holds. The count excludes timeouts that
-/// both lie on a cycle and have a fairness [`Class`].
+/// The worst-case number of timeouts until a liveness goal holds. A timeout on a cycle is not
+/// counted if it has a fairness [`Class`].
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -116,7 +116,7 @@ pub struct SynchronousSearch {
 }
 
 impl SynchronousSearch {
-    /// Creates a search for this many `properties`. `leads_to` marks the leads-to properties.
+    /// Creates a search. `properties` is a count. `leads_to` has a bit for each leads-to property.
     pub fn new(properties: usize, leads_to: Mask) -> Self {
         Self {
             tarjan: Tarjan::default(),
@@ -206,9 +206,8 @@ impl<S: Synchronous> Judge<'_, S> {
         &mut self.found.waits[state as usize * self.found.properties.len() + property]
     }
 
-    /// Records the worst-case `Wait` for `property` over all runs that begin in `members`.
-    /// `members` must be sorted and strongly connected. Each successor outside `members` must
-    /// already have its `Wait` recorded.
+    /// Records the worst-case `Wait` of `property` for the states in `members`. These must be
+    /// sorted and strongly connected. Their successors outside `members` must already be counted.
     fn count(&mut self, component: &Component<'_>, members: &[usize], property: usize) {
         let is_pending = (members.iter()).any(|it| self.is_pending(component.node(*it), property));
         if !is_pending && self.is_leads_to(property) {
@@ -253,8 +252,8 @@ impl<S: Synchronous> Judge<'_, S> {
         })
     }
 
-    /// Looks for a fair cycle that violates `property`. For a leads-to property, `is_pending` must
-    /// hold in every state of the cycle. For an eventually-always property, one state is enough.
+    /// Looks for a fair cycle that violates `property`. The goal must be pending in all of the
+    /// cycle's states (leads-to), or in at least one of them (eventually-always).
     fn judge_cycles(&mut self, component: &Component<'_>, property: usize) -> Option<Trace> {
         let is_pending = |member| self.is_pending(component.node(member), property);
         let members =

@@ -7,7 +7,7 @@ use derive_where::derive_where;
 /// Nodes are numbered densely from 0.
 pub type Node = u32;
 
-/// A step.
+/// A transition of the model.
 #[derive(Clone, Copy, Debug)]
 pub struct Edge {
     /// The next state.
@@ -33,7 +33,7 @@ impl Edge {
     }
 }
 
-/// A strongly fair action: a run that enables it infinitely often must take it.
+/// A fairness class. Fairness is strong: an action that is enabled infinitely often must be taken.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
     /// The kind of action. Renaming the processes does not change it.

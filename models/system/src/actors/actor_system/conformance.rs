@@ -1,9 +1,8 @@
 //! Lets the table-driven engine in `crate::ids` search an [`ActorSystem`].
 //!
-//! The engine looks steps up in tables, whereas an `ActorModel` copies a whole state per step. Two
-//! properties check that the engine agrees with the `ActorModel`. One uses the `ActorModel` to
-//! replay each process step that the engine is about to cache. The other samples states, and checks
-//! that the engine and the `ActorModel` enable the same steps there.
+//! The engine caches steps in tables, whereas an `ActorModel` copies a whole state per step. Two
+//! properties check that they agree. The first replays each process step on the `ActorModel` before
+//! the engine caches the step. The second compares the enabled steps in a sample of the states.
 
 use std::sync::Arc;
 
@@ -81,8 +80,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// True if the `ActorModel` also takes `process` to the state `after` on the input `happening`,
-    /// with the messages and outputs in `events`. `state` supplies the other actors.
+    /// Replays the input `happening` on the `ActorModel`. True if `process` ends up equal to
+    /// `after` and emits the messages and outputs in `events`. `state` supplies the other actors.
     fn takes(
         &self,
         mut state: State<P, A>,

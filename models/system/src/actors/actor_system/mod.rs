@@ -36,11 +36,11 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 /// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
 ///   them. A request reaches an actor as a timeout.
 /// * Actions are disabled if they exceed the limits on crashes, drops, partitions or timers.
-/// * The network loses obsolete messages and those over its limits. A crash can lose sent messages.
+/// * Messages are lost if obsolete or over a network limit, and may be lost if the sender crashes.
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
-/// This model accepts the same properties as its `System`. It has the same states too, unless
-/// [only one process may start elections](crate::Environment::has_one_campaigner).
+/// This model accepts the same properties as its `System`. The two also have the same states,
+/// unless [only one process may start elections](crate::Environment::has_one_campaigner).
 #[derive_where(Debug)]
 pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     system: Arc<System<P, A>>,
@@ -48,7 +48,7 @@ pub struct ActorSystem<P: Protocol + 'static, A: Application<P> + 'static> {
     actors: ActorModel<Member<P, A>, (), History<P, A>>,
 }
 
-/// The model's history variable: the client's requests and outputs, and the environment's counters.
+/// The model's history variable: the requests, the outputs and the fault counts.
 ///
 /// The wrapped [`SystemState`] also holds copies of the actors and the network, so that properties
 /// can read them. Equality and hashing ignore these copies.
@@ -243,8 +243,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Action<P>>) {
         let (environment, history) = (self.system.environment(), &state.history.0);
-        // Merge the `System`'s actions (`assumed`) with the `ActorModel`'s (`offered`). Only the
-        // `System` knows about requests, accurate timers, partitions, and message loss in a crash.
+        // `assumed` holds the `System`'s actions, and `offered` holds the `ActorModel`'s. Only the
+        // `System` models requests, accurate timers, partitions, and message loss in a crash.
         let (mut assumed, mut offered) = (Vec::new(), Vec::new());
         self.system.actions(history, &mut assumed);
         self.actors.actions(state, &mut offered);

@@ -48,9 +48,9 @@ pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
     }
 }
 
-/// Applies the environment's bounds to `network`. Removes copies beyond `copies_max`, then messages
-/// that satisfy `is_forgotten`. If a link is still overfull, `FullLinks::PushOut` drops its oldest
-/// messages, and `FullLinks::HoldUp` makes this function return `false`.
+/// Applies the environment's bounds to `network`. Keeps at most `copies_max` copies of a message,
+/// and none if `is_forgotten` returns true. A link may still exceed `link_max`. The function then
+/// drops the link's oldest messages (`FullLinks::PushOut`) or returns false (`FullLinks::HoldUp`).
 pub fn bound<M: Data>(
     network: &mut Network<Sent<M>>,
     environment: &Environment,

@@ -7,7 +7,7 @@ use crate::environment::{Environment, NetworkKind, Timers};
 use crate::ids::model::{Kind, Outline, Reduction, Subject, outlines};
 use crate::ids::scope::{Reads, Scope};
 
-/// The reason why subsumption cannot check a model, which then needs the full search.
+/// The reason why a model must be searched without subsumption.
 #[derive(Debug)]
 pub struct Declined(pub String);
 
@@ -17,8 +17,8 @@ pub enum Method {
     /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
     /// because adding messages to a state never invalidates an example or a counterexample.
     Decided(Scope),
-    /// The property may read the network, so subsumption cannot rule out an example or
-    /// counterexample. The model expects one to exist, so the search still looks for it.
+    /// The model expects an example or a counterexample, and the search looks for one. Finding none
+    /// proves nothing, because the property may read the network.
     Witnessed,
     /// The property states that symmetry reduction is sound. It is checked on sampled states.
     Sample,
@@ -31,7 +31,7 @@ pub enum Method {
 ///
 /// # Errors
 ///
-/// If the environment or a property can tell that a message is absent.
+/// If a step or property may depend on a message's absence, or if a reduction is unsupported.
 pub fn admit(subject: &dyn Subject, count: usize) -> Result<Vec<Method>, Declined> {
     let decline = |why: &str| Err(Declined(why.to_owned()));
     let environment: &Environment = &subject.system().tables.environment;

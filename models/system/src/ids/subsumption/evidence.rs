@@ -68,8 +68,8 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates each state property that has a *scope*: a declaration of what it reads. `parent`
-    /// is an optional predecessor, which must already have been evaluated with these `messages`.
+    /// Evaluates the state properties that declare what they read (their *scope*). If the caller
+    /// passes a predecessor as `parent`, it must already have evaluated `parent` with `messages`.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -97,9 +97,9 @@ impl<'a> Evidence<'a> {
         (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// True if stuttering steps must be checked. They must be once a *promise* (an assertion on
-    /// `Protocol::step`) has failed. Skipping them is safe for an `Opaque` property: unless this
-    /// search finds an example or a counterexample, a search without subsumption decides it.
+    /// True if stuttering steps must be checked, because an assertion in `crate::promises` failed.
+    /// `Opaque` properties do not need these steps. If this search finds no example or
+    /// counterexample for such a property, the checker searches again without subsumption.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -110,7 +110,7 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the state properties that cannot be cached. `tuple` is the state minus `messages`.
+    /// Evaluates the `Opaque` state properties. `tuple` is the state without its `messages`.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -133,7 +133,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on `action`. The states `tuple` and `next` omit the messages.
+    /// Evaluates the step properties. `action` leads from `tuple` to `next`. Both omit messages.
     #[inline]
     pub fn step(
         &mut self,

@@ -16,28 +16,28 @@ use crate::ids::orbits::Smallest;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Sampling rates for two symmetry checks. One checks properties on a permuted copy of every
-/// `PERMUTE_EVERY`th state. The other checks that canonicalisation preserves the transitions of
-/// every `COMPARE_EVERY`th state. Both also run on all of the first `SAMPLE_FIRST` states.
+/// Two symmetry checks run on each of the first `SAMPLE_FIRST` states, and then on a sample. One
+/// state in `PERMUTE_EVERY` has its properties rechecked on a permuted copy. One state in
+/// `COMPARE_EVERY` has its transitions compared with those of its canonical form.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state, split into its in-flight `messages` and everything else (`tuple`). One state subsumes
-/// another if its `tuple` is equal and its `messages` are a superset. Messages that
-/// `Application::is_recorded` selects are part of `tuple`, so they must match exactly.
+/// A state, split into in-flight `messages` and everything else (`tuple`). One state subsumes
+/// another if its `tuple` is equal and its `messages` are a superset. If a property may test for a
+/// message's absence (`Application::is_recorded`), that message belongs to `tuple` instead.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
     /// `(p, n)`: a step of process `p` produced this state, and the first `n` messages come from
-    /// the parent state. [`Steps::close`] may skip those messages unless `p` is their receiver.
-    /// This is sound only if `close` has already run on the parent.
+    /// the parent state. [`Steps::close`] may skip such a message if its receiver is not `p`. This
+    /// is sound only if `close` has already run on the parent.
     inherited: Option<(ProcessId, usize)>,
 }
 
-/// Receives a successor, the actions that lead to it, and a flag that says whether to store it. The
-/// flag is false after a crash that no other process can notice.
+/// A callback that takes a successor state and the actions that lead to it. The `bool` is true if
+/// the state should be stored. It is false after a crash that no other process can notice.
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
@@ -52,8 +52,8 @@ pub struct Steps<'a> {
     catalogue: Catalogue<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Maps the hash of a `Split::tuple` to the permutation that canonicalises it, and the hash of
-    /// the result. An entry is stored only if that permutation is unique.
+    /// Caches canonicalisation: hash of a `Split::tuple` → (permutation, hash of canonical form). A
+    /// tuple is cached only if exactly one permutation yields its canonical form.
     orbits: Cache<(usize, Key)>,
     /// Reusable buffers.
     spare: Vec<(Split, Vec<Action>)>,
@@ -129,8 +129,7 @@ impl<'a> Expander<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// Moves the in-flight messages of `state` into a separate list. A message stays in the state
-    /// if `Application::is_recorded` is true for it.
+    /// Converts `state` to a `Split`.
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
@@ -157,9 +156,9 @@ impl<'a> Steps<'a> {
         self.evidence.opaque_state(system, state.0, state.1);
     }
 
-    /// Evaluates the properties on a stored state. For a sample of the states, also evaluates them
-    /// on permuted copies. If only a copy is an example or counterexample, the later replay fails,
-    /// which reveals that the property is asymmetric.
+    /// Evaluates the properties on a stored state and, for sampled states, on permuted copies. The
+    /// copies detect asymmetric properties: an example or counterexample that exists only in a copy
+    /// will fail to replay.
     fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
         self.judge_as_it_is(system, (tuple, messages), None);
         let is_sampled =
@@ -224,8 +223,8 @@ impl<'a> Steps<'a> {
         self.spare.push((next, actions));
     }
 
-    /// True if a crash enables no new timeout and leaves the application's history (`VIEW`)
-    /// unchanged. Every later step of another process could then have happened before the crash.
+    /// True if a crash enables no new timeout and does not change the history of requests and
+    /// outputs (`VIEW`). Later steps of other processes can then be reordered before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -240,8 +239,8 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Visits the state `down`, reached by `crashes` that all satisfy `is_unnoticed`. Continues
-    /// only with recoveries and more crashes, because other steps can precede `crashes`.
+    /// Visits `down`, the state after `crashes`, which no other process can notice. Explores only
+    /// recoveries and further crashes from there. Other steps can be reordered before `crashes`.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -288,8 +287,8 @@ impl<'a> Steps<'a> {
     ) -> bool {
         let sent = self.step_tuple(system, tuple, action, &mut next.tuple);
         let is_changed = *next.tuple != *tuple;
-        // Evaluate step properties even if the action only resends messages. It is a no-op here,
-        // but this state also stands for states with fewer messages, which the action would change.
+        // Resending an in-flight message does not change this state, but it would change a subsumed
+        // state that lacks the message. Step properties must therefore be checked on resends too.
         if is_changed
             || self.evidence.sees_stuttering(system)
             || sent.iter().any(|id| self.stays(system, tuple, *id))
@@ -319,7 +318,7 @@ impl<'a> Steps<'a> {
         true
     }
 
-    /// Applies `action` to a `Split::tuple`, writing to `next`. Returns all messages sent.
+    /// Writes the successor of `tuple` to `next`, and returns the messages that `action` sends.
     #[inline]
     fn step_tuple<'s>(
         &mut self,
@@ -333,7 +332,7 @@ impl<'a> Steps<'a> {
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
-    /// Whether a new message goes into `Split::messages`. Recorded messages go into `Split::tuple`.
+    /// True if the newly sent message `id` belongs in `Split::messages`.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
         let facts = *self.catalogue.facts(id);
@@ -448,8 +447,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Estimates how late in a run a state occurs. The search expands the lowest estimates first.
-    /// In this order, it usually finds a subsuming state before it expands the subsumed one.
+    /// Estimates how far the protocol has advanced. The search expands the least advanced states
+    /// first. That order usually reveals that a state is subsumed before the state is expanded.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
             (self.progress).recall(key(kind, id, 0), || system.code.progress(part))

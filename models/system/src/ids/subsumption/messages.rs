@@ -15,13 +15,13 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 pub struct Facts<'a> {
     pub message: Message,
     pub hash: u64,
-    /// The message's index among the known messages to its receiver.
+    /// The message's index among all known messages that have the same receiver.
     inbox_slot: u32,
     /// The message's index among the known messages on its link.
     pub link_slot: u32,
     /// Whether the message is removed as soon as it is sent.
     pub is_lost: bool,
-    /// Whether properties may depend on the message's absence (`Application::is_recorded`).
+    /// True if a property may test that this message is absent (`Application::is_recorded`).
     pub is_recorded: bool,
     /// The `Application::merge_key`. Two states merge only if they have the same set of these keys.
     key: Option<u64>,
@@ -34,9 +34,9 @@ pub struct Facts<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies, and no property depends on their absence (`is_recorded`).
+    /// The receiver only sends replies. `Facts::is_recorded` is false for every reply.
     Answered,
-    /// The receiver changes state, emits an output, or sends a message with `Facts::is_recorded`.
+    /// The receiver changes state, emits an output, or sends a message whose `is_recorded` is true.
     Other,
 }
 
@@ -124,7 +124,7 @@ impl<'a> Catalogue<'a> {
         (&mut row[inbox_slot as usize], message)
     }
 
-    /// The effect of delivering message `id` in the state `tuple`. `Ignored` if undeliverable.
+    /// The effect of message `id` on its receiver in state `tuple`, or `Ignored` if undeliverable.
     #[inline]
     pub fn delivery(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> Delivery {
         let (&mut Cell { delivery, .. }, message) = self.cell(tuple, id);

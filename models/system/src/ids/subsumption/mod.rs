@@ -1,17 +1,17 @@
 //! Subsumption: skips a state if another state differs only by having more messages in flight.
 //!
-//! A state's *tuple* holds the processes, the application's history, the counters and the messages
-//! that satisfy `Application::is_recorded`. Only states with equal tuples are compared.
+//! A state's *tuple* holds the processes, the application's history, the fault counters and the
+//! messages that satisfy `Application::is_recorded`. Only states with equal tuples are compared.
 //!
 //! * **Claim:** the search still reaches every tuple. The network is a set from which a delivery
 //!   removes nothing, so a state can take every step of a state that it subsumes.
-//! * **Condition:** no step or property depends on the absence of an unrecorded message.
+//! * **Condition:** no step or property depends on the absence of a message outside the tuple.
 //!   `docs/evidence/reductions.md` has the details and the rest of the argument.
 //! * **Checked:** by `admission` before the search, and by `probe` during it.
 //!
 //! States are expanded in batches. Worker threads only read the stored states, and their results
-//! are inserted in batch order. The number of threads therefore affects only one thing: how many
-//! non-quiescent states the liveness search counts towards the state limit.
+//! are inserted in batch order. The number of threads therefore affects only the point at which the
+//! liveness search reaches the state limit (see `TRANSIENT_PER_STATE`).
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -46,8 +46,8 @@ pub enum Mode {
     Exact,
     /// Like `Exact`, but stops once every property has an example or a counterexample.
     Confirming,
-    /// Merges two states if only their messages differ and both states yield the same set of
-    /// `Application::merge_key`s. The result has the messages of both, and may be unreachable.
+    /// Merges states that differ only in their messages, if `Application::merge_key` maps those to
+    /// the same set of keys. The merged state has all their messages, and may be unreachable.
     Merging,
 }
 
@@ -68,8 +68,8 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// This many *transient* states (stabilised but not quiescent) count as one towards the state
-/// limit. The liveness search does not store them, but they can dominate its running time.
+/// The state limit counts this many *transient* (stabilised but not quiescent) states as one state.
+/// The liveness search does not store them, but they can dominate its running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
@@ -171,14 +171,14 @@ pub fn search<'a>(
         }
     }
     search.monitor.report(progress);
-    // `End::Found` makes the caller recheck the suspected violation with `Mode::Exact`.
+    // A merged state may be unreachable. `End::Found` makes the caller recheck without merging.
     if mode == Mode::Merging && search.result.end == End::Memory && search.suspects_violation() {
         search.result.end = End::Found;
     }
     Ok(search.result)
 }
 
-/// True if a `Mode::Exact` search should stop once it has a result for the property `outline`.
+/// True if a result for the property that `outline` describes should end a `Mode::Exact` search.
 /// `is_witness` is true for an example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)

@@ -15,7 +15,7 @@ thread_local! {
     static WAS_READ: Cell<Option<bool>> = const { Cell::new(None) };
 }
 
-/// Records a read of the placeholder network, and unwinds to `unless_read`.
+/// Called when a predicate tries to read the network but has no access. Unwinds to `unless_read`.
 pub fn on_read() -> ! {
     assert!(
         WAS_READ.get().is_some(),
@@ -38,7 +38,8 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 ///
 /// # Errors
 ///
-/// If `code` reads a hidden network or panics. The search without subsumption then reports a panic.
+/// If `code` reads the placeholder network or panics. The checker then falls back to a search
+/// without subsumption, which reports any panic of the model.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

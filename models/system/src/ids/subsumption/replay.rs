@@ -7,8 +7,8 @@ use crate::ids::model::{Canonicaliser, Class, IdRun, Kind, Network, Predicate, S
 use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// Finds a run to a permutation of the stored state `number`. Returns the run's initial state,
-/// final state and actions, or `None` if the system has no such run.
+/// Finds a run that reaches the stored state with index `number`, up to symmetry. Returns the run's
+/// initial state, final state and actions, or `None` if the system has no such run.
 pub fn way(
     subject: &dyn Subject,
     kept: &Antichains,
@@ -42,8 +42,8 @@ pub fn witness(
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
     let (initial, state, actions) = way(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
-    // `successors` omits no-op steps and steps that only send messages. Such a step may be the last
-    // one of the witness, so also try each enabled action.
+    // `successors` omits no-op steps and steps that only send messages. The run may have to end
+    // with such a step, so also try each enabled action.
     let single = system.enabled(&system.joined(&state.tuple, &state.messages));
     let mut endings = std::iter::once(Vec::new())
         .chain(endings.map(|(_, taken)| taken))
@@ -75,8 +75,8 @@ pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRu
     }
 }
 
-/// Lists the successors of `state`, each with the actions that reach it. If the search would store
-/// a successor (`is_kept`), `close` then applies every step whose only effect is to add messages.
+/// Lists the successors of `state`, each with the actions that reach it. Successors that the search
+/// would store (`is_kept`) are extended by all steps that only send messages.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,

@@ -39,7 +39,6 @@ where
         &self.on_ids().symmetry().permutations[at].0
     }
 
-    /// Lists the timers that may fire at `process`, permuted by `to` and sorted.
     fn permitted_timers(&self, process: Id, to: &Permutation) -> Vec<P::Timer> {
         let timers = self.tables.process(process).timers.iter();
         let timers = timers.filter(|timer| timer.is_permitted);
@@ -79,8 +78,8 @@ where
         Ok(())
     }
 
-    /// Checks that the step with `input` and `outcome` commutes with permutation number `at`.
-    /// `other` is the process's state before the step, already permuted.
+    /// Checks that the permuted `input` yields the permuted `outcome`. `at` is the index of the
+    /// permutation. `other` is the process's state before the step, already permuted.
     fn compare_step(
         &self,
         other: InternedProcess<P>,
@@ -155,7 +154,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that the requests and transitions of application state `id` commute with permutation.
+    /// Checks that permuting the application state `id` also permutes its requests and successors.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

@@ -2,12 +2,12 @@
 //!
 //! An *orbit* is a set of states that differ only by a permutation of interchangeable processes.
 //!
-//! * **Claim:** one state of each orbit suffices.
+//! * **Claim:** it suffices to search one state of each orbit.
 //! * **Condition:** the protocol, the application and the properties commute with each permutation.
 //!   Code that orders process ids or does arithmetic on them may violate this condition.
 //! * **Checked:** after the search, `differences` repeats each process step and application step
 //!   under every permutation. During the search, [`SAME_STEPS`] compares the state properties on
-//!   two states of each orbit. It also compares them on whole orbits, until it has covered
+//!   two states of each orbit. In the first orbits, it compares them on every state, up to
 //!   `IMAGES_MAX` states in total. For one orbit in eight, it compares transitions too.
 
 use std::sync::atomic::Ordering::Relaxed;
@@ -54,11 +54,11 @@ impl<P> Permutable for P where
 {
 }
 
-/// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the result
-/// with [`explore`](crate::explore) or on the command line.
+/// Reduces a model by symmetry among the processes in each `interchangeable` set. Check the reduced
+/// model with [`explore`](crate::explore) or on the command line.
 ///
-/// Liveness properties are kept only under [partial synchrony](crate::settle), where the search
-/// tracks permutations. Without that tracking, a search cannot tell which process is starved.
+/// Liveness properties are kept only under [partial synchrony](crate::settle). A search must track
+/// permutations to tell which process starves, and only the partial synchrony search does so.
 pub fn orbits<P, A>(
     claimed: Claimed<System<P, A>>,
     interchangeable: Vec<ProcessSet>,

@@ -1,5 +1,5 @@
-//! Checks that the post-stabilisation search may start with an empty network. This is sound if the
-//! messages in flight can always be delivered, and those deliveries terminate.
+//! The search of the runs after stabilisation starts with an empty network. This module checks that
+//! this is sound: messages in flight must always be deliverable, and deliveries must terminate.
 
 use foldhash::{HashMap, HashSet};
 
@@ -10,8 +10,8 @@ use crate::search::actors::ids::{Event, Input, Part, locals};
 use crate::search::synchronous::cascades::{Cascades, Reaction};
 
 impl Steps {
-    /// Returns an error message if a state-space bound disabled a delivery or a random choice, or
-    /// if deliveries may never end. `tuples` holds the visited states without their networks.
+    /// Returns an error message if deliveries might never end, or if a bound of the model disabled
+    /// a delivery or random choice. `tuples` holds the visited states without their messages.
     pub fn failed_condition<'a>(
         &mut self,
         mut tuples: impl Iterator<Item = &'a [Id]> + Clone,
@@ -36,8 +36,8 @@ impl Steps {
         ))
     }
 
-    /// Returns a `Reaction` for each delivery and random choice, under every symmetry permutation.
-    /// Also returns the list of events that the reactions refer to by index.
+    /// Lists the steps caused by a delivery or a random choice, and their copies under symmetry.
+    /// Each step is a `Reaction`, which refers to the returned events by index.
     ///
     /// A step that requests a random choice is treated as if it sent the choice as a message.
     fn reactions(&mut self) -> (Vec<Reaction>, Vec<Event>) {

@@ -1,4 +1,4 @@
-//! Searches the asynchronous phase, which ends at stabilisation. Messages may be duplicated.
+//! Searches the asynchronous phase, which ends at stabilisation, on a duplicating network.
 //!
 //! | module | job |
 //! | --- | --- |

@@ -26,10 +26,10 @@ pub struct Step {
     pub outcome: Arc<Outcome>,
 }
 
-/// The steps that a search may take.
+/// The transition relation that a search explores.
 pub trait Space {
     fn cache(&mut self) -> &mut Cache;
-    /// The steps that receive `envelope`. For `None`, the steps that need no message.
+    /// The steps from `local` that receive `envelope`. `None` selects steps that receive nothing.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The possible values of the history variable after step `id`.
@@ -59,12 +59,12 @@ struct Menu {
 
 #[derive(Default)]
 pub struct Moves {
-    /// Whether a message stays in the network even if its receiver is not an actor.
+    /// True to keep even the messages that are addressed to nonexistent actors.
     pub keeps_all: bool,
     /// The envelope for each slot (bit position) of a message set.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
-    /// `images[permutation][slot]` caches the slot of the permuted envelope.
+    /// Caches permutations: `p` maps the envelope at bit `i` to the one at bit `images[p][i]`.
     images: Vec<Vec<Option<Slot>>>,
     /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
@@ -89,8 +89,8 @@ impl Moves {
         }
     }
 
-    /// Returns the envelope's bit position in a message set, allocating one if needed. Returns
-    /// `None` if the receiver does not exist and `keeps_all` is false.
+    /// Returns the envelope's bit position in message sets. A new envelope gets the next free bit.
+    /// Returns `None` if the receiver does not exist and `keeps_all` is false.
     fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
         let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
         let is_kept = self.keeps_all || inbox.is_some();
@@ -165,8 +165,8 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // Below, a delivery that violates no property (`is_plain`) is skipped if an earlier
-                // step has the same result. The report needs all other steps, including timeouts.
+                // A step with the same result as an earlier one is skipped only if `is_plain`. The
+                // report needs every step that violates a property or is not a delivery.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {
@@ -201,8 +201,8 @@ impl Moves {
         spent.for_each(|it| bits::remove_all(network, it));
     }
 
-    /// Saturates `network`: repeats the steps that send messages but leave `tuple` (local states
-    /// and history) unchanged. Returns `false` if `network` gains over `ANSWERS_MAX` messages.
+    /// Applies the steps that only send messages, until `network` stops growing. `tuple` is the
+    /// rest of the state. Returns `false` if `network` gains more than `ANSWERS_MAX` messages.
     pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
         let messages_max = bits::count(network) + ANSWERS_MAX;
         while bits::count(network) <= messages_max {
@@ -222,8 +222,8 @@ impl Moves {
         false
     }
 
-    /// Fills `moves` with the steps that change a local state or the history. `close` must already
-    /// have saturated `network`.
+    /// Fills `moves` with the steps that change a local state or the history. Call `close` on
+    /// `network` first.
     pub fn list(
         &mut self,
         space: &mut dyn Space,

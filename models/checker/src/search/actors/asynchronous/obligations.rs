@@ -1,7 +1,7 @@
 //! Checks that the trigger of a leads-to property stays true until its goal is true.
 //!
-//! The liveness search relies on this rule, because it starts at stabilisation and cannot see
-//! earlier triggers. A step that breaks the rule *drops an obligation*.
+//! The liveness search relies on this rule, because that search starts at stabilisation and cannot
+//! see earlier triggers. A step that breaks the rule *drops an obligation*.
 
 use super::subsumption::TupleId;
 use crate::search::actors::ids::network::NONE;
@@ -11,9 +11,9 @@ use crate::search::actors::plan::Down;
 use crate::search::synchronous::Mask;
 
 pub struct Obligations {
-    /// Each set of crashed actors that some leads-to property tolerates. `downs[0]` has no actors.
+    /// The sets of crashed actors under which leads-to properties are checked. The first is empty.
     downs: Vec<Down>,
-    /// The `Goals` masks of each `TupleId`. Each mask is the union over all entries of `downs`.
+    /// The `Goals` of each state (ignoring its messages), ORed over all the sets in `downs`.
     tuples: Vec<Goals>,
     /// The properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
@@ -38,8 +38,8 @@ impl Obligations {
         }
     }
 
-    /// False if the caller can skip `note_step`. True if some property's trigger may be true in
-    /// `from` and false in `to`, while its goal is false in both.
+    /// True if the caller must call `note_step`, because a step between these states may make a
+    /// property's trigger false while its goal stays false.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records the `Goals` of `tuple`, a state without its messages. Adds a property to `dropped`
-    /// if its trigger turns false, and its goal stays false, when some set in `downs` crashes.
+    /// Records the `Goals` of `tuple`, a state without its messages. Also tries crashing each set
+    /// in `downs`. If that clears a trigger whose goal is unmet, adds the property to `dropped`.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -59,8 +59,8 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // A delivery or a random choice may be left over at stabilisation, and run while actors are
-        // down. Check these with every entry of `downs`, and other inputs with no actor down.
+        // A pending delivery or random choice can still run after actors crash at stabilisation.
+        // Check those inputs under every set in `downs`. Check the others with all actors up.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

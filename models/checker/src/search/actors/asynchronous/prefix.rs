@@ -17,8 +17,8 @@ use crate::search::actors::plan::Plan;
 use crate::search::subsumption::Number;
 use crate::search::synchronous::{Mask, each};
 
-/// The last state of an example or a counterexample. For a step property, the second field is the
-/// violating step from that state.
+/// Where an example or a counterexample ends: a state and, for a step property, the violating step
+/// from that state.
 #[derive(Clone, Copy)]
 pub struct Witness(pub Number, pub Option<StepId>);
 
@@ -31,9 +31,9 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found for each `TupleId`, or `None` if `within_boundary` rejects it.
+    /// The first state found per tuple (state without messages). `None` if outside the boundary.
     pub firsts: Vec<Option<Number>>,
-    /// Marks the steps already recorded for the report. Inner index 1 means a changed history.
+    /// `is_noted[step][changes_history]` is true once the step is recorded for the report.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -59,8 +59,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // Discard obsolete (*spent*) messages only if no `distance` guides the search. A guided
-        // search stops early, so it cannot verify that those messages have no effect.
+        // `uses_spent` discards obsolete messages. Only a complete search can verify that this is
+        // sound, and a search with a `distance` heuristic stops early.
         prefix.steps.uses_spent = prefix.distance.is_none();
         prefix.judge_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -137,17 +137,17 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // `within_boundary` rejected this state without seeing its messages. Pruning the state
-            // could be unsound, because the user has not declared `ignore_network`.
+            // `within_boundary` rejected the state with an empty network, but might accept it with
+            // its messages. The user has not ruled that out with `ignore_network`.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Checks that `within_boundary` ignores this state's messages. If the user declared
-    /// `ignore_network`, the check also covers the properties that take the whole state as an
-    /// argument, and crashing actors must not change the results either.
+    /// Checks that `within_boundary` gives the same result with and without this state's messages.
+    /// With `ignore_network` (`plan.is_declared`), the `ActorModel`'s own properties are tested
+    /// too. In that case the results must also stay the same when actors are marked as crashed.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.is_declared && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -156,8 +156,8 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.is_declared {
-            // This network is the largest so far. Give up if `within_boundary` rejects it. A search
-            // that ignored the user's limit on the network's size might never end.
+            // Test each new largest network, because `within_boundary` may limit the number of
+            // messages. This search cannot respect such a limit, and might never end without it.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
             return is_within

@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Given `(cache, new, old)`, says whether a shortened run may end in state `new` instead of `old`.
+/// Takes `(cache, new, old)`. True if the shortened run may end in state `new` instead of `old`.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run under construction: its events so far, and the state that they lead to.
@@ -108,8 +108,8 @@ impl Walk {
 }
 
 impl Prefix<'_> {
-    /// Returns a run to state `number`, followed by `last`. Shortens it, because the search is not
-    /// breadth-first: omits a step if the run without it ends in a state that `is_wanted` accepts.
+    /// Returns a run that reaches state `number` and then takes `last`. The search is not
+    /// breadth-first, so this removes steps as long as `is_wanted` accepts the state reached.
     fn shortened(
         &mut self,
         (number, last): (Number, Option<Event>),
@@ -156,9 +156,9 @@ impl Prefix<'_> {
         })
     }
 
-    /// Builds a shortened run to state `number`, where the system stabilises and continues with
-    /// `stable`. If `is_whole`, shortening preserves the final history and every actor's final
-    /// state. Otherwise it preserves only the final states of the actors outside `stable.down`.
+    /// Builds a run that reaches state `number`, stabilises, and continues with `stable`. Shortens
+    /// the first part, but preserves the state in which each running actor stabilises. If
+    /// `is_whole`, also preserves the history and the states of the actors in `stable.down`.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

@@ -53,7 +53,7 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // Do not record `Mark::Taken` yet, because `within_boundary` may still reject the step.
+            // Do not mark the step as taken yet, because it may leave the model's boundary.
             Some(it) if it.local != from => self.spent.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}

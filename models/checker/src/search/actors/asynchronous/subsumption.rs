@@ -8,7 +8,7 @@
 //!   and `within_boundary` read neither the network nor which actors are down.
 //! * **Check:** `reduced.rs` checks the kind of network. `plan.rs` accepts a property only if the
 //!   property has no access to the network, or if the user declares `ignore_network`. `prefix.rs`
-//!   tests that declaration by removing messages and crashing actors, but can miss a false one.
+//!   tests that declaration by removing messages and crashing actors. That test is incomplete.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -27,8 +27,8 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Part, Permutations, Tuple, locals};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Once in this many expansions, the search picks the oldest unexpanded state. Otherwise a buggy
-/// protocol with infinitely many high-priority states could starve the rest, and hide a violation.
+/// One in every `OLDEST_EVERY` expansions takes the oldest unexpanded state. Without this rule,
+/// infinitely many high-priority states could starve the rest, and hide a violation.
 const OLDEST_EVERY: usize = 32;
 /// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
@@ -47,10 +47,10 @@ struct Node {
     is_open: bool,
 }
 
-/// States that differ only in their messages, and of which none subsumes another.
+/// A set of states that differ only in their messages. No member subsumes another.
 struct Antichain {
-    /// An estimate of how late in a run these states occur. The search expands low ranks first, so
-    /// that it rarely expands a state which is subsumed later.
+    /// An estimate of how late in a run these states occur. Early states are expanded first, so the
+    /// search rarely expands a state that is later subsumed.
     rank: u32,
     states: SmallVec<[(Summary, Number); 1]>,
 }
@@ -80,7 +80,7 @@ pub struct Subsumption {
     /// If true, the search merges states that differ only in their messages. The merged state has
     /// the union of the messages, so it may be unreachable.
     pub merges: bool,
-    /// The permutations for symmetry reduction. Each fixes the initial local states and history.
+    /// The symmetry permutations that leave the initial local states and history unchanged.
     permutations: Permutations,
     pub tuples: Lists,
     antichains: Vec<Antichain>,
@@ -88,8 +88,8 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     words: Vec<u32>,
-    /// For each local state or history, how many times it had changed when the search first reached
-    /// it. Symmetric values share an entry. `Antichain::rank` sums the entries for a state's parts.
+    /// The depth of each local state or history: the number of changes on the path that first
+    /// reached it. Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
     ranks: HashMap<u32, u32>,
     /// The states to expand, lowest `Antichain::rank` first. Ties go to the one with most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -185,7 +185,6 @@ impl Subsumption {
         &words[node.start as usize..][..node.length as usize]
     }
 
-    /// Sets `self.image` to the successor's messages, permuted by `self.least[at]`.
     #[inline]
     fn select_image(&mut self, cache: &mut Cache, at: usize) -> Summary {
         if at == 0 {
@@ -257,7 +256,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // If `close` removed obsolete messages, a stored state may now subsume this one.
+        // `moves.close` may have dropped obsolete messages. If so, check for subsumption again.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }
@@ -315,7 +314,7 @@ impl Subsumption {
         false
     }
 
-    /// Whether `tuples` or `words` is about to outgrow its `u32` offsets.
+    /// Whether the storage for states or message sets is about to outgrow its `u32` offsets.
     pub fn is_full(&self) -> bool {
         self.tuples.is_full() || self.words.len() > (u32::MAX / 2) as usize
     }

@@ -1,7 +1,7 @@
 //! The unreduced searches, which visit every state including its messages.
 //!
-//! `stepper` runs an `ActorModel` on interned states for the general breadth-first search. `timed`
-//! checks liveness with timer durations, starting from every reachable state.
+//! The module `stepper` adapts an `ActorModel` to the generic breadth-first search, using interned
+//! states. The module `timed` checks liveness with timer durations, from every reachable state.
 
 use stateright::actor::ActorModel;
 

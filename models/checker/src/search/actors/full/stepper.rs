@@ -26,7 +26,7 @@ const OUTCOMES_MAX: usize = 1 << 20;
 enum Input {
     Deliver(Id),
     Drop(Id),
-    /// One of [`Local::actions`].
+    /// A crash, recovery, timeout or random choice. See [`Local::actions`].
     Local(Id),
 }
 
@@ -42,9 +42,9 @@ pub struct ActorStepper<'a, A: CheckableActor, C, H: History> {
     fairness: &'a [Fairness<ActorModel<A, C, H>>],
     open: Vec<usize>,
     parts: Mirrors<A, H>,
-    /// Caches steps by `(actor state, history, input)`. `None` if the model gives no successor.
+    /// Caches steps by `(actor state, history, input)`. A step with no successor maps to `None`.
     outcomes: HashMap<(Id, Id, Input), Option<Outcome>>,
-    /// Maps an actor state to its slice of `listed`. A crash or recovery is first in the slice.
+    /// Each actor state's actions, as a range of `listed`. The crash or recovery comes first.
     local_actions: Vec<Range<usize>>,
     listed: Vec<Id>,
     classes: HashMap<Input, Option<ClassName>>,
@@ -67,8 +67,8 @@ fn action<A: CheckableActor, H: History>(parts: &Mirrors<A, H>, input: Input) ->
     }
 }
 
-/// Calls the model to compute a step. The step starts from an ordered network that is empty except
-/// for the message being delivered, if any. The network then ends up with only the sent messages.
+/// Calls the model to compute a step. To isolate the messages that the step sends, runs it on an
+/// ordered network that holds only the message to deliver, if any.
 #[cold]
 fn outcome<A: CheckableActor, C, H: History>(
     model: &ActorModel<A, C, H>,

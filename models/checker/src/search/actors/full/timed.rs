@@ -1,5 +1,5 @@
-//! Checks liveness with timer durations, without state-space reduction. This module enumerates the
-//! pre-stabilisation states. `stable::timed` checks the runs that stabilise in each of them.
+//! Checks liveness for timers that have durations. This module enumerates the states of the
+//! asynchronous phase, without reduction. From each, `stable::timed` checks the synchronous phase.
 
 use itertools::Itertools;
 use stateright::Model;
@@ -23,8 +23,8 @@ use crate::search::actors::verdicts::replay;
 use crate::search::model_stepper::explore_model;
 use crate::search::monitor::Monitor;
 
-/// The states of the asynchronous phase, in breadth-first order. An [`Origin`] identifies a step by
-/// the number of its source state and the index of its action.
+/// The states of the asynchronous phase, in breadth-first order. Here an [`Origin`] is a step,
+/// encoded as `(source state index, action index)`.
 struct States<'a, A: CheckableActor, C, H: History> {
     model: &'a PartialSynchrony<A, C, H>,
     all: Mirror<State<A, H>>,
@@ -39,7 +39,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         }
     }
 
-    /// Expands state `number`. Returns the stabilised successors, and stores the other successors.
+    /// Expands a state. Returns the successors that have stabilised, and queues the others.
     fn expand(&mut self, number: Id, progress: &mut Progress) -> Vec<(Origin, State<A, H>)> {
         let (state, mut actions) = (self.all.get(number).clone(), Vec::new());
         self.model.actions(&state, &mut actions);
@@ -57,7 +57,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
         stable
     }
 
-    /// Returns the path that ends with the step `origin`, last step first.
+    /// Returns the steps from `origin` back to an initial state.
     fn way_to(&self, origin: Origin) -> Vec<Origin> {
         std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
     }
@@ -76,8 +76,8 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 }
 
-/// Checks the part of each run that follows stabilisation. Each property in `parts` must be a
-/// [`Liveness`](crate::Liveness) property, be [`DELIVERIES_END`], or be in `model.throughout`.
+/// Checks the synchronous phase of each run. Supports only [`Liveness`](crate::Liveness)
+/// properties, [`DELIVERIES_END`], and the safety properties listed in `model.throughout`.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -120,8 +120,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // `plan.goals` has one entry per liveness property, then one at `own.end` for safety.
-            // The safety entry covers the runs in which no liveness property's client is active.
+            // `plan.goals` has one entry per liveness property, and a last one for safety. `plain`
+            // selects that last entry if no liveness property has started a client in this run.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -216,8 +216,8 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
                     found.progress = exploration.progress;
                 }
             }
-            // Fall back to `explore_model`, which can report the run that led to a panic. The
-            // fallback ignores deadlines, so it cannot prove a `Liveness` property.
+            // If the model panicked, `explore_model` can report the run, so fall back to it. It
+            // ignores deadlines, so a `Liveness` property that passes there is still undecided.
             Err(Declined(why)) => {
                 found = explore_model(parts, None, settings);
                 for it in

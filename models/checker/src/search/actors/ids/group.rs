@@ -11,7 +11,7 @@ use smallvec::SmallVec;
 use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
-/// The maximum number of permutations. The group leaves some actors fixed to stay within it.
+/// The maximum size of a group. If a group would be larger, some actors are not permuted.
 const ORDER_MAX: usize = 720;
 
 /// The index of a permutation in its [`Group`].

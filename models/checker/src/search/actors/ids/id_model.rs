@@ -34,7 +34,7 @@ pub enum Part {
 pub enum Input {
     /// The delivery of the envelope with this id.
     Deliver(Id),
-    /// A timer firing, identified by the id of its action.
+    /// A timer fires. The id is that of the interned timeout action.
     Timeout(Id),
     Choose(Id),
     /// A crash, and then the recovery.
@@ -50,8 +50,8 @@ pub struct Outcome {
     pub local: Id,
     /// The envelopes, in the order in which the actor sends them.
     pub sent: SmallVec<[Id; 4]>,
-    /// The sorted ids of the timeout actions whose timers this step starts. Empty if the model
-    /// ignores timer durations.
+    /// The timers that this step starts, as sorted `Input::Timeout` ids. Empty if the model ignores
+    /// timer durations.
     pub set: SmallVec<[Id; 4]>,
     /// Whether the actor's own state changes, and not only its timers or its storage.
     pub changes_state: bool,
@@ -111,7 +111,7 @@ pub trait IdModel: Send {
     fn fork(&self) -> Box<dyn IdModel>;
     /// Makes the values that other threads have interned visible to this thread.
     fn update(&mut self);
-    /// The initial state in two parts: the history and local states, and the envelopes in flight.
+    /// The initial state: `(ids of the history and local states, ids of the envelopes in flight)`.
     fn initial(&self) -> (&[Id], &[Id]);
     /// The timeouts and random choices that are enabled in the local state `local`.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
@@ -128,7 +128,7 @@ pub trait IdModel: Send {
     /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.
     fn hash(&self, part: Part, id: Id) -> u64;
     fn storage_hash(&self, local: Id) -> u64;
-    /// Estimates the size of `tuple` in bytes, by counting what its values write to a hasher.
+    /// Estimates the size in bytes of a state without its messages, by counting the bytes hashed.
     fn size(&self, tuple: &[Id]) -> usize;
     fn state(&self, local: Id) -> &dyn Any;
     fn history(&self, id: Id) -> &dyn Any;
@@ -137,7 +137,7 @@ pub trait IdModel: Send {
     fn owner(&self, timeout: Id) -> usize;
     /// The sender and the receiver of `envelope`.
     fn link(&self, envelope: Id) -> (usize, usize);
-    /// Each timer that is set in `local`, with its range of durations, if timers have durations.
+    /// The timers set in state `local`, with their duration ranges. Empty in an untimed model.
     fn spans(&mut self, local: Id) -> Vec<(Id, Span)>;
 
     fn is_postponed(&self, timeout: Id) -> bool;
@@ -145,8 +145,8 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Evaluates `state` with the actors in `down` crashed. Returns `within_boundary`'s result, and
-    /// the properties in the mask `open` for which the state is an example or counterexample.
+    /// Evaluates the `open` properties in `state`, with the actors in `down` crashed. Returns
+    /// `(within_boundary, the properties for which this state is an example or counterexample)`.
     fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -36,7 +36,7 @@ use table::Id;
 
 #[derive(Default)]
 struct Steps {
-    /// The cached outcome for each local state and input. `None` means no step.
+    /// Caches the results of `Cache::step`.
     known: HashMap<(Id, Input), Option<Arc<Outcome>>>,
     /// Interns the outcomes, because many steps have equal ones.
     outcomes: HashSet<Arc<Outcome>>,
@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread. Both caches share the interned values. The new cache's
-    /// `shown_in_scopes` evaluates only the properties in `wanted`.
+    /// Returns a cache for another thread. Both caches share the interned values. `wanted` selects
+    /// the properties whose `Clause`s the new cache evaluates.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -93,7 +93,7 @@ impl Cache {
         }
     }
 
-    /// Returns the outcome of `input` in the state `local`, or `None` if the model takes no step.
+    /// Applies `input` to the actor state `local`. `None` if the model has no such transition.
     pub fn step(&mut self, local: Id, input: Input) -> Option<Arc<Outcome>> {
         let known = lock(&self.steps).known.get(&(local, input)).cloned();
         if let Some(known) = known {
@@ -140,8 +140,8 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        // Check symmetry: permuting the actor ids in a step must permute the resulting history.
-        // This can fail if two interchangeable actors send their messages in different orders.
+        // Check symmetry: the permuted step must produce the permuted history. This can fail if two
+        // interchangeable actors send their messages in different orders.
         for by in self
             .group
             .others()
@@ -165,7 +165,7 @@ impl Cache {
         (self.group).refute(|| "the history differs from its image".to_owned());
     }
 
-    /// Records how the search treated a step. The report uses this record.
+    /// Records for the report how the search treated a step: taken, disabled, postponed and so on.
     pub fn note(&mut self, mark: Mark, (actor, input): Event) {
         // Record a timeout under every permutation of actor ids. A timer may contain an id, so
         // symmetry reduction would otherwise hide some timers from the report.

@@ -1,8 +1,8 @@
 //! Defines the layout of a state, and implements Stateright's three networks on interned values.
 //!
 //! A state lists the history variable, the last delivered envelope, each actor's local state, and
-//! the envelopes in flight. An ordered network sorts them by link, and delivers only each link's
-//! first. Other networks sort them by hash, and deliver any. The code calls the sort key `rank`.
+//! the envelopes in flight. The envelopes are sorted by a key, `rank`. In an ordered network, the
+//! key is the link, and each link is FIFO. In the other networks, the key is the envelope's hash.
 
 use std::hash::Hash;
 

@@ -40,7 +40,7 @@ impl<A: Actor> Local<A> {
         }
     }
 
-    /// Lists the actor's local actions: first its crash or recovery, then timeouts and choices.
+    /// Lists the actor's crash or recovery action, then its timeouts, then its random choices.
     pub fn actions(&self) -> Vec<Action<A>> {
         let actor = self.actor.into();
         let mut actions = vec![match self.is_crashed {
@@ -74,7 +74,7 @@ pub struct Mirrors<A: Actor, H> {
     pub locals: Mirror<Local<A>>,
     pub histories: Mirror<H>,
     pub envelopes: Mirror<Envelope<A::Msg>>,
-    /// The results of [`Local::actions`].
+    /// Crashes, recoveries, timeouts and random choices.
     pub actions: Mirror<Action<A>>,
     pub network: Kind,
     /// The index at which the envelopes begin in a state's list of ids.
@@ -152,7 +152,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
     }
 }
 
-/// Hashes the values behind a state's ids, because the ids themselves depend on thread timing.
+/// Hashes a state by its interned values. Their ids would make the hash depend on thread timing.
 pub struct Contents<'a, A: Actor, H>(pub &'a Mirrors<A, H>, pub &'a [Id]);
 
 impl<A: Actor, H: History> Hash for Contents<'_, A, H> {

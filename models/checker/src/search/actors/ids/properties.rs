@@ -23,7 +23,7 @@ pub struct Properties {
     pub names: Vec<&'static str>,
     /// The names of all of the model's liveness properties.
     pub liveness: Vec<&'static str>,
-    /// Each clause, paired with the bit of the property that it belongs to.
+    /// The predicates into which properties are split, each with its property's bit.
     pub clauses: Vec<(Mask, Clause)>,
     /// The state properties that are not split into clauses, and so must read whole states.
     pub unscoped: Mask,
@@ -40,17 +40,17 @@ pub struct Views {
     /// For each [`Clause::Every`], its index in `of_actors` and the bit of its property.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// For each actor state, the id of its projections in `values`, and its `Class`. Filled lazily.
+    /// Caches two ids per actor state: that of its projections (in `values`), and its `Class`.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// One list per `Class`, indexed by permutation. Each item is an id in `values`.
+    /// Maps a `Class` and a permutation to the permuted state's projections (an id in `values`).
     classes: Lists,
-    /// This field and the next three cache the results of `Clause::History`, `Actor`, `Pair` and
-    /// `Joint`, respectively. A property's bit is set if at least one of its clauses is true.
+    /// `histories`, `actors`, `pairs` and `joint` each cache the results of one `Clause` variant.
+    /// In each mask, a property's bit is set if one of its clauses is true.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Caches the result of each [`Clause::Every`], keyed by `Class` and index in `of_actors`.
+    /// Caches one actor's result for a [`Clause::Every`]. The `usize` is an index into `of_actors`.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -252,9 +252,9 @@ impl Cache {
         shown
     }
 
-    /// Evaluates each property that is both in `open` and in `Properties::unscoped`. The returned
-    /// flag is true if the state is within the model's boundary. The returned mask holds the
-    /// properties for which the state is an example or a counterexample.
+    /// Evaluates the properties in `open` that read whole states. Returns whether the state is
+    /// within the model's boundary, and the properties for which it is an example or
+    /// counterexample.
     pub fn judge(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
@@ -263,8 +263,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.judge((tuple, envelopes), down, open);
-        // Skip the symmetry check if no property is left and the state is within the boundary
-        // (`own.0`). At worst, the search then also covers permuted states outside the boundary.
+        // If there is no property to evaluate, check symmetry only for states outside the boundary
+        // (`!own.0`). At worst, the search then covers extra states, which the boundary excludes.
         if open == 0 && own.0 {
             return own;
         }
@@ -290,7 +290,7 @@ impl Cache {
         own
     }
 
-    /// Evaluates the liveness goals in a state. In `running`, each crashed actor's id is `NONE`.
+    /// Evaluates the liveness goals. `running` is a state with `NONE` in place of crashed actors.
     pub fn goals(&mut self, running: &[Id]) -> Goals {
         let own = self.model.goals(locals(running));
         for by in self.compared() {
@@ -302,7 +302,7 @@ impl Cache {
         own
     }
 
-    /// Sets `outcome.violated` to the step properties that the step from state `from` violates.
+    /// Fills in `outcome.violated`. `from` is the actor's state before the step.
     pub(super) fn judged_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
         let violated = shown(

@@ -15,7 +15,7 @@ use super::table::{Id, Mirror};
 use super::{Cache, Part, Tuple, locals};
 use crate::search::synchronous::Mask;
 
-/// This bit marks the id of a set.
+/// An `Id` with this bit refers to a set of values instead of a single value.
 pub const SET: Id = 1 << 31;
 
 #[derive(PartialEq)]
@@ -34,12 +34,12 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Maps a set of actor states to the list of their equivalence classes, as an index into
-    /// `classes`. Two states are equivalent if no property can distinguish them.
+    /// Maps a set of actor states to an index into `classes`. That entry lists the equivalence
+    /// classes of those states. Two states are equivalent if no property can distinguish them.
     lists: HashMap<Id, u32>,
     classes: Lists,
     /// These three maps cache the results of `Clause::History`, `Clause::Actor` and `Clause::Pair`.
-    /// In their keys, an `Id` is a set of histories and a `u32` indexes `classes`.
+    /// In the keys, an `Id` is a set of histories. A `u32` is an index into `classes`.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -128,9 +128,9 @@ impl Cache {
         })
     }
 
-    /// `tuple` holds a set of histories and a set of states per actor. Returns the properties for
-    /// which some choice of one member per set is an example or a counterexample. Ignores
-    /// `Clause::Joint`, which reads all actors at once.
+    /// `tuple` represents many global states: the product of a set of histories and one set of
+    /// states per actor. Returns the properties that have an example or a counterexample in that
+    /// product. Ignores `Clause::Joint`, which reads all actors at once.
     pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

@@ -4,7 +4,7 @@
 //!   histories are reachable.
 //! * **Condition:** the message has no effect in a local state for which it is declared spent, and
 //!   it stays spent after every step from that state.
-//! * **Check:** [`Spent::check`] verifies both parts once the search has found all steps.
+//! * **Check:** [`Spent::check`] verifies the condition once the search has found all steps.
 
 use foldhash::HashMap;
 
@@ -19,7 +19,7 @@ pub struct Spent {
     is_declared: HashMap<(Id, Id), bool>,
     /// The pairs that `is_declared` maps to `true`, in order of discovery.
     pairs: Vec<(Id, Id)>,
-    /// The successors of each local state, each with an event that leads to it.
+    /// Indexed by local state. Lists `(successor, an event that causes the step)`.
     successors: Vec<Vec<(Id, Event)>>,
 }
 

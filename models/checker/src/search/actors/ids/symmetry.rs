@@ -4,8 +4,8 @@
 //!   needs only one of them.
 //! * **Condition:** permuting actors is a group action that commutes with every model function.
 //! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
-//!   After a [limit](COMPARISONS_MAX), functions of the whole state are checked only on a sample.
-//!   The `spent` predicate, which identifies obsolete messages, is checked separately.
+//!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
+//!   states. `Spent::check` covers the predicate that declares messages obsolete.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -23,8 +23,8 @@ use super::{Cache, at};
 use crate::search::actors::model::Mark;
 use crate::search::distinct::lock;
 
-/// If the group has more than [`ALWAYS_COMPARED_MAX`] permutations, then after this many
-/// comparisons of states with their permuted copies, only one state in [`SAMPLE_EVERY`] is checked.
+/// After this many comparisons with permuted states, the symmetry check samples one state in
+/// [`SAMPLE_EVERY`]. Sampling applies only with more than [`ALWAYS_COMPARED_MAX`] permutations.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
@@ -40,14 +40,12 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// Maps a value, at `[table(part, id)][id]`, to `(index, permutation)`. Its orbit begins at
-    /// `images[index]`, and `permutation` maps that entry to the value.
+    /// Caches the result of `Cache::orbit(part, id)`.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
-    /// The cache of renamed values, which all threads share.
     renamed: Arc<Mutex<Renamed>>,
-    /// The number of states that were candidates for a symmetry check, including skipped ones.
+    /// The number of calls of `Cache::compared`, which uses this count to sample states.
     tuples: usize,
     /// The timeout events that `Cache::note` has already recorded for the report.
     pub noted: HashSet<(Mark, Input)>,
@@ -69,8 +67,8 @@ impl Orbits {
 }
 
 impl Cache {
-    /// Computes a value's orbit. Also checks that the renaming is a group action: two sequences of
-    /// generators that form the same permutation must give the same value.
+    /// Computes a value's orbit. Also checks that permuting actor ids is a group action: two
+    /// sequences of generators that form the same permutation must give the same value.
     #[cold]
     fn learn_orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let group = Arc::clone(&self.group);
@@ -159,8 +157,8 @@ impl Cache {
         })
     }
 
-    /// Filters `among` to the permutations that make `tuple` lexicographically smallest. Actors
-    /// compare by `(is down, hash of local state)`, and the hash of the history breaks ties.
+    /// Keeps the permutations in `among` that make the state `tuple` lexicographically smallest.
+    /// Each actor's sort key is `(is down, hash of local state)`. The history's hash breaks ties.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -187,7 +185,7 @@ impl Cache {
         }
     }
 
-    /// Returns the permutations to check on the next state. Empty if that state is not sampled.
+    /// Returns the permutations for one state's symmetry check, or none if sampling skips it.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -201,8 +199,8 @@ impl Cache {
         0..0
     }
 
-    /// Permutes an outcome, and normalises it for comparison. The sent envelopes are sorted by
-    /// link, so only their order within a link matters.
+    /// Permutes a step's outcome. Sorts the sent messages by link, so that comparisons ignore the
+    /// order of messages on different links.
     fn outcome_image(&mut self, outcome: &Outcome, by: Permutation) -> Outcome {
         let mut image = outcome.clone();
         image.local = self.image(Part::Local, outcome.local, by);
@@ -251,7 +249,7 @@ impl Cache {
         own
     }
 
-    /// Whether `timeout` may fire. `running` is the state, with `NONE` for each crashed actor.
+    /// Whether `timeout` may fire. `running` is the global state with crashed actors set to `NONE`.
     pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;

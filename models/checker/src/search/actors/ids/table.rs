@@ -1,4 +1,4 @@
-//! Interns values. Ids depend on thread timing, so a deterministic order must use hashes instead.
+//! Interns values. Ids depend on thread timing, so sort by hash to get a deterministic order.
 
 use std::hash::Hash;
 use std::sync::{Arc, Mutex};
@@ -30,7 +30,7 @@ impl<T: PartialEq> Default for Table<T> {
     }
 }
 
-/// One thread's copy of a table's rows, which it reads without a lock.
+/// A per-thread copy of a table's rows. Reading the copy needs no lock.
 #[derive_where(Clone)]
 pub struct Mirror<T> {
     table: Arc<Table<T>>,

@@ -20,7 +20,7 @@ pub struct Typed<A: Actor, H> {
 }
 
 impl<A: Actor, H: History> Typed<A, H> {
-    /// Builds a state with the actors and history of `ids`, and an empty network of kind `network`.
+    /// Decodes the actors and the history from `ids`. The network starts empty.
     pub fn new(parts: &Mirrors<A, H>, ids: &[Id], network: Kind) -> Self {
         let mut ids = ids[..parts.in_flight].to_vec();
         ids[LAST_DELIVERED] = NONE;

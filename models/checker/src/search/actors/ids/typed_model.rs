@@ -33,7 +33,7 @@ pub struct TypedModel<A: CheckableActor, C, H: History> {
     pub model: PartialSynchrony<A, C, H>,
     properties: Vec<Property<PartialSynchrony<A, C, H>>>,
     parts: Mirrors<A, H>,
-    /// A state decoded from ids, for evaluating the properties that do not declare what they read.
+    /// A reusable decoded state, for properties that may read any part of the state.
     judged: Option<Typed<A, H>>,
     initial: (Vec<Id>, Vec<Id>),
 }

@@ -92,10 +92,10 @@ impl Clock {
     }
 }
 
-/// The client of a liveness property. After stabilisation, it sends its requests periodically.
+/// A client that sends periodic requests after stabilisation, to drive one liveness property.
 #[derive(Clone, Copy, Debug, Hash, PartialEq)]
 pub struct Client {
-    /// The index of the liveness property that the client belongs to.
+    /// The index of the liveness property that declares this client.
     pub property: usize,
     /// A bit mask of the requests already sent in the current batch. Cleared once all are sent.
     pub sent: u64,
@@ -110,8 +110,8 @@ pub struct Clocks<T> {
     pub stopwatch: Stopwatch,
 }
 
-/// Counts the ticks since the global stabilisation time, without affecting any step. Equality and
-/// hashing ignore the stopwatch, because otherwise no run could revisit a state.
+/// Measures the ticks since stabilisation. No step depends on the stopwatch. Equality and hashing
+/// of states ignore it, because otherwise no run could revisit a state.
 #[derive(Clone, Debug, Default)]
 pub struct Stopwatch {
     pub now: u64,

@@ -15,8 +15,8 @@ pub type Running<'a, A> = [(Id, &'a <A as Actor>::State)];
 type OnRunning<A> = Arc<dyn Fn(&Running<'_, A>) -> bool + Send + Sync>;
 type Envelopes<M> = Arc<dyn Fn() -> Vec<Envelope<M>> + Send + Sync>;
 
-/// A liveness property of the runs in which faults eventually stop (*stabilisation*). See
-/// [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
+/// A liveness property that applies only to runs that *stabilise*, which means that faults
+/// eventually stop. See [`partial_synchrony`](crate::ModelCheck::partial_synchrony).
 ///
 /// The property reads neither the network nor the history. Before stabilisation, a crashed actor
 /// counts as running, with the state that it had before the crash.
@@ -56,9 +56,9 @@ impl<A: Actor> Liveness<A> {
         }
     }
 
-    /// Requires that whenever `trigger` is true, `goal` is true in that state or a later one. The
-    /// reduced searches can decide this property only if `trigger` stays true until `goal` is true,
-    /// even across crashes. The full search has no such restriction.
+    /// Requires that whenever `trigger` is true, `goal` is true in that state or a later one. With
+    /// state-space reductions, the property can be decided only if `trigger` stays true until
+    /// `goal` is true, even across crashes. The unreduced search has no such restriction.
     pub fn leads_to(
         name: &'static str,
         trigger: impl Fn(&Running<'_, A>) -> bool + Send + Sync + 'static,
@@ -71,7 +71,7 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Also checks the runs in which up to `count` of `actors` stay down forever. By default, all
-    /// actors recover. The property is vacuous if you call this but never name an actor.
+    /// actors recover. If `actors` is empty in every call, the property is reported as vacuous.
     pub fn tolerating(
         mut self,
         count: usize,
@@ -97,9 +97,9 @@ impl<A: Actor> Liveness<A> {
         self
     }
 
-    /// Requires the goal to be reached within `deadline`. Time counts from stabilisation, or from
-    /// the trigger of `leads_to` if that is later. A counterexample is a finite run that misses the
-    /// deadline. Needs [`with_durations`](crate::ModelCheck::with_durations).
+    /// Requires the goal to be reached within `deadline` after stabilisation. If a `leads_to`
+    /// trigger occurs later, the time counts from that trigger. A counterexample is a finite run
+    /// that misses the deadline. Needs [`with_durations`](crate::ModelCheck::with_durations).
     pub fn within(mut self, deadline: Duration) -> Self {
         self.deadline = Some(self.deadline.map_or(deadline, |it| it.min(deadline)));
         self
@@ -122,8 +122,8 @@ impl<A: Actor> Liveness<A> {
     }
 
     /// Adds a client, so that the goal can require the system to serve new requests. The client
-    /// sends `envelopes` at most `interval` after stabilisation, and resends them every `interval`.
-    /// They arrive in any order, and the network drains after each one. Requires
+    /// first sends `envelopes` within `interval` of stabilisation, and then every `interval`. The
+    /// envelopes arrive in any order, and the network drains after each arrival. Requires
     /// [`with_durations`](crate::ModelCheck::with_durations).
     ///
     /// # Panics

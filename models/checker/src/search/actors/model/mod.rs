@@ -60,7 +60,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// The safety properties that are checked both before and after stabilisation.
     pub(crate) throughout: Vec<&'static str>,
     tally: Arc<Tally<A::Timer>>,
-    /// The settings for timer durations. With `None`, timers take turns after stabilisation.
+    /// If `None`, timers have no durations, and fire in rounds after stabilisation.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
     /// For each liveness property, its index in `obligations`, or `None` if it has no trigger.
@@ -73,8 +73,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// If true, a message can be dropped in only two cases: it could arrive after stabilisation, or
-    /// some other action from the same state would violate `within_boundary`.
+    /// Whether to omit `Drop` actions where possible. A `Drop` is needed if its message could
+    /// arrive after stabilisation, or if another enabled action would violate `within_boundary`.
     omits_drops: bool,
 }
 
@@ -86,9 +86,9 @@ pub struct Phased<S, T> {
     is_stable: bool,
     /// Whether steps still extend the history.
     pub(crate) has_history: bool,
-    /// The timers that have fired in this round. In a round, each due timer fires once.
+    /// The timers that have fired in this round. A round ends when all enabled timers have fired.
     fired: BTreeSet<(Id, T)>,
-    /// For each (trigger, goal) pair in `obligations`, whether a trigger still awaits the goal.
+    /// One flag per entry of `obligations`: true if it was triggered and its goal is still unmet.
     pending: Vec<bool>,
     /// The liveness property whose client (`Liveness::with_client`) is active in this run.
     client: Option<&'static str>,
@@ -118,7 +118,7 @@ pub enum PhasedAction<T> {
     Stabilise {
         /// The actors that are down, and stay down.
         down: Vec<Id>,
-        /// Whether all messages in flight are lost. Otherwise each is delivered once.
+        /// If true, all messages in flight are lost. If false, each is delivered once.
         loses_messages: bool,
         /// The name of the property whose [client](Liveness::with_client) starts now.
         client: Option<&'static str>,
@@ -153,7 +153,6 @@ fn running<A: Actor, H>(state: &State<A, H>) -> Vec<(Id, &A::State)> {
     up.map(|(index, own)| (index.into(), &**own)).collect()
 }
 
-/// Whether only a timeout can happen.
 fn is_quiescent<A: Actor, H>(actors: &ActorModelState<A, H>) -> bool {
     actors.network.len() == 0 && actors.random_choices.iter().all(|it| it.map.is_empty())
 }
@@ -186,8 +185,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         &self.model
     }
 
-    /// Returns a copy with fewer runs. If `stabilises` is false, the copy never stabilises. Set
-    /// `hides_network` only if no property reads the network: the copy may then omit message drops.
+    /// Copies the model. If `stabilises` is false, the copy never stabilises. `hides_network` lets
+    /// the copy omit `Drop` actions, which is sound only if no property reads the network.
     pub(crate) fn narrowed(&self, stabilises: bool, hides_network: bool) -> Self {
         let is_ordered = matches!(self.model.init_network, Network::Ordered(_));
         Self {
@@ -213,7 +212,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether any action violates the wrapped `within_boundary`, which may read the network.
+    /// True if some action leads outside the `ActorModel`'s boundary, which may read the network.
     fn meets_boundary(&self, actors: &ActorModelState<A, H>, actions: &[Action<A>]) -> bool {
         let mut steps = actions
             .iter()
@@ -251,7 +250,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             && Model::within_boundary(&*self.model, actors)
     }
 
-    /// Wraps `actors` as a state before stabilisation, so that properties can be evaluated on it.
     pub(super) fn unstable(actors: ActorModelState<A, H>) -> State<A, H> {
         Phased {
             actors,
@@ -268,8 +266,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // Also offer a `Stabilise` action with no client, to check the wrapped `ActorModel`'s own
-        // properties. This action requires all actors to be up.
+        // `own` adds a `Stabilise` action that starts no client. It is needed to check the
+        // properties of the wrapped `ActorModel`.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =
@@ -286,8 +284,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns the pending timers that satisfy `is_due` and whose timeout has an effect. Does not
-    /// filter out the timers in `state.fired`.
+    /// Returns each timer that is set, satisfies `is_due` and would have an effect if it fired. The
+    /// result may include timers that have already fired in this round.
     fn due(&self, state: &State<A, H>) -> Vec<(Id, A::Timer)> {
         let running = running(state);
         let timers = running.iter().flat_map(|(id, _)| {

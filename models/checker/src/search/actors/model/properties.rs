@@ -48,8 +48,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// Registers the (trigger, goal) pairs in `added`. The returned condition requires a pair's
-    /// goal to follow each state in which the pair is `pending` and `applies` is true.
+    /// Registers the (trigger, goal) pairs in `added`, and returns a leads-to condition: whenever
+    /// `applies` holds and a trigger still awaits its goal, that goal must eventually hold.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,
@@ -122,9 +122,9 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         }
     }
 
-    /// Converts a property of the `ActorModel`. A safety property applies after stabilisation only
-    /// if [`Self::throughout`] lists it. A liveness property applies only to runs that stabilise
-    /// with no crashed actor and no `Liveness` client.
+    /// Converts a property of the `ActorModel`. Safety checks stop at stabilisation, except for the
+    /// properties in [`Self::throughout`]. Liveness checks cover only the runs that stabilise with
+    /// all actors up and with no periodic client (see `Liveness`).
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))
@@ -243,8 +243,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         added.iter().cloned().chain(defaults).map(lifted).collect()
     }
 
-    /// Replaces the `ROUNDS` assumption in `fairness` when timers have durations. The durations
-    /// decide which timer fires, so fairness only has to ensure that time keeps passing.
+    /// Replaces the fairness of timeouts (`ROUNDS`) with the assumption that time keeps passing.
+    /// This suffices if timers have durations, because the durations decide which timer fires.
     pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
         for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
             *it = Fairness::weak(

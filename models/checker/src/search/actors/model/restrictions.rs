@@ -1,5 +1,5 @@
-//! Records which timers fire, and which steps are removed by a model's *restrictions*: its bounds
-//! on actor states, `within_boundary`, `postpone` and `due`.
+//! Records which timers fire, and which steps a model's *restrictions* remove. The restrictions are
+//! `within_boundary`, `postpone`, `due`, and the bounds on actor states.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -50,8 +50,8 @@ pub struct Tally<T> {
     has_changed: AtomicBool,
     /// The sets of actors that were down at stabilisation. Only the unreduced search records them.
     pub downs: Mutex<BTreeSet<Vec<Id>>>,
-    /// The eventually-always properties whose goal was false in some stabilised state. Only a
-    /// search without reductions records them.
+    /// The eventually-always properties whose goal was false at some point after stabilisation.
+    /// Only the unreduced search records them.
     pub due: Mutex<BTreeSet<&'static str>>,
 }
 
@@ -59,13 +59,13 @@ pub struct Tally<T> {
 pub struct Restrictions {
     /// The lines to print in the report, one for each effect.
     pub lines: Vec<String>,
-    /// True if the restrictions removed some steps, and no step before stabilisation changed an
-    /// actor's state or the history.
+    /// True if the restrictions removed all progress before stabilisation: they removed some steps,
+    /// and no remaining step changed an actor's state or the history.
     pub remove_all: bool,
-    /// The liveness properties that call `tolerating`, but name no actor that may stay down.
+    /// The liveness properties for which `tolerating` was called, but never with an actor.
     pub tolerate_nobody: Vec<&'static str>,
-    /// The properties that tolerate the crash of some set of actors, although no run stabilises
-    /// with exactly that set down. Valid only after a search without reductions.
+    /// The properties with an untested crash scenario: they let some set of actors stay down, but
+    /// no run stabilises with exactly that set down. Valid only after an unreduced search.
     pub lack_crashes: Vec<&'static str>,
     /// The eventually-always properties whose goal is never false after stabilisation. Valid only
     /// after an unreduced search, and empty if timers have durations.

@@ -63,7 +63,7 @@ impl Clause {
         }
     }
 
-    /// Whether the clause is true of these actor states and this history. Uses no cache.
+    /// Evaluates the clause on the actors' `states` and `history`. Always false for `Step`.
     pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
         let mut views = states.iter().filter_map(|it| self.view(*it));
         match self {
@@ -94,7 +94,7 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
         self
     }
 
-    /// Adds a condition on each actor and the history.
+    /// Requires `holds(view(state), history)` for every actor's state.
     pub fn each_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
         mut self,
         view: impl Fn(&S) -> V + Send + Sync + 'static,
@@ -118,7 +118,7 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
         self
     }
 
-    /// Adds a condition that reads the history and the views of all actors at once.
+    /// Adds a condition on all actors at once. `holds` gets each result of `view`, and the history.
     pub fn jointly<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
         mut self,
         view: impl Fn(&S) -> V + Send + Sync + 'static,
@@ -142,12 +142,12 @@ impl<S: 'static, H: 'static> Invariant<S, H> {
 pub struct Witness<S, H>(pub(crate) Invariant<S, H>);
 
 impl<S: 'static, H: 'static> Witness<S, H> {
-    /// The history satisfies a condition.
+    /// Looks for a state whose history satisfies `holds`.
     pub fn history(self, holds: impl Fn(&H) -> bool + Send + Sync + 'static) -> Self {
         Self(self.0.history(move |it| !holds(it)))
     }
 
-    /// Some actor and the history satisfy a condition.
+    /// Looks for a state in which `holds(view(actor), history)` is true for some actor.
     pub fn some_actor<V: Debug + Hash + PartialEq + Send + Sync + 'static>(
         self,
         view: impl Fn(&S) -> V + Send + Sync + 'static,
@@ -159,7 +159,7 @@ impl<S: 'static, H: 'static> Witness<S, H> {
         )
     }
 
-    /// All actors satisfy a condition at the same time.
+    /// Looks for a state in which every actor satisfies `holds`.
     pub fn all_actors(mut self, holds: impl Fn(&S) -> bool + Send + Sync + 'static) -> Self {
         let view = reader(move |state| ErasedState::new(holds(state)));
         self.0.0.push(Clause::Every(view));
@@ -192,16 +192,16 @@ pub struct RoundHints {
 /// Records which parts of a state each property of an `ActorModel` reads.
 #[derive(Clone, Default)]
 pub struct Scopes {
-    /// The properties whose predicate types give no access to the network or to crash status.
+    /// The properties whose signatures prevent them from reading the network or crash status.
     pub typed: Vec<&'static str>,
-    /// The clauses of the properties that declare what they read, each with its property's name.
+    /// `(property name, clause)` for each clause of a property that declares what it reads.
     pub clauses: Vec<(&'static str, Clause)>,
     /// True if the user has declared, with `ignore_network`, that neither `within_boundary` nor the
     /// properties read the network.
     pub is_declared: bool,
-    /// The properties that read the network even if `is_declared` is set.
+    /// The properties that are exempt from `ignore_network`, such as "no deadlock".
     pub reads_network: Vec<&'static str>,
-    /// The hints for searching one term or ballot at a time, if the user requested that search.
+    /// Set if the user requested a search that explores one round (term or ballot) at a time.
     pub rounds: Option<RoundHints>,
 }
 

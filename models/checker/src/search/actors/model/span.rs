@@ -11,7 +11,7 @@ pub struct Span {
 }
 
 impl Span {
-    /// The range left for a timer that has already run for an unknown time: 0 to `most`.
+    /// The remaining time of a timer that was set an unknown time ago: 0 to `most` ticks.
     pub fn begun(self) -> Self {
         Self { least: 0, ..self }
     }

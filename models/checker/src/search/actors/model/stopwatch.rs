@@ -1,4 +1,4 @@
-//! Measures how long a timed run waits for each liveness goal, to report and confirm results.
+//! Measures how long a timed run waits for each liveness goal.
 
 use std::time::Duration;
 
@@ -39,7 +39,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// True if `state` has stabilised, and its client and crashed actors match `liveness[index]`.
+    /// True if `state` meets the assumptions of `liveness[index]`: it is past stabilisation, it
+    /// uses that property's client (if any), and the property tolerates its set of crashed actors.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable

@@ -17,7 +17,7 @@ use super::{Mark, PartialSynchrony, PhasedAction, State, is_quiescent, running};
 use crate::search::actors::model::span::{Span, Ticks};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
-/// The duration range of each timer that a step sets and does not cancel. The last setting wins.
+/// Maps each timer that a step sets, and does not cancel, to the last duration range given for it.
 pub type SetTimers<T> = BTreeMap<T, Span>;
 
 /// The lengths in ticks of the `Wait` actions that the model offers: 1, 2, 5, 10, 20 and so on.
@@ -102,8 +102,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         spans.collect()
     }
 
-    /// Returns an actor's pending timers after a step. `set` holds the timers that the step
-    /// started, which get new clocks. `kept` looks up the clocks of the other timers.
+    /// Returns an actor's pending timers after a step. The step started the timers in `set`, so
+    /// they get new clocks. The function `kept` returns the existing clock of any other timer.
     ///
     /// `after` and `set` come from separate calls of the handler. If they disagree, the handler is
     /// nondeterministic, and an error is recorded.
@@ -172,7 +172,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Returns the retry interval and requests of a liveness property's client, if it has one.
+    /// Returns the retry interval and requests of the client that `property` declares, if any.
     pub(in crate::search::actors) fn client_of(
         &self,
         property: usize,
@@ -184,8 +184,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some((span, envelopes()))
     }
 
-    /// Prepares `clocks` for stabilisation. A liveness property may declare a client that sends
-    /// requests periodically. `client` names the property whose client starts now.
+    /// Prepares `clocks` for stabilisation. If `client` names a liveness property, also starts the
+    /// client that the property declares. That client sends requests periodically.
     pub(super) fn stabilise_clocks(
         &self,
         clocks: &mut Clocks<A::Timer>,
@@ -214,8 +214,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             .collect()
     }
 
-    /// Lists the actions of a stabilised state with no message in flight. Each timeout is listed
-    /// only with its minimum and maximum delay. `Wait` actions cover the delays in between.
+    /// Lists the actions that are enabled once the system has stabilised and the network is empty.
+    /// A timeout is listed at its earliest and latest time. `Wait` actions reach the times between.
     pub(super) fn timed_actions(
         &self,
         state: &State<A, H>,
@@ -248,7 +248,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         fired.chain(waits).collect()
     }
 
-    /// Lets time pass in a quiescent state, unless a timer must fire first.
+    /// Advances `clocks` by `time`. Returns `None` if a timer must fire sooner, or none is running.
     pub(super) fn pass(&self, clocks: &mut Clocks<A::Timer>, time: Duration) -> Option<()> {
         let ticks = Ticks::try_from(self.durations().ticks(time)).ok()?;
         (ticks <= clocks.soonest()?).then(|| clocks.pass(ticks))

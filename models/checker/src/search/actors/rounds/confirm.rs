@@ -37,21 +37,21 @@ pub enum Target<'a> {
     Property(usize),
 }
 
-/// The number of steps from a state to an unconfirmed example or counterexample, and the first of
-/// those steps. The `bool` is true if that step delivers a message from another round.
+/// `(distance, Some((step, is_pooled)))`: a state's distance from the target, and the next step
+/// towards the target. `is_pooled` is true if `step` delivers a message from another round.
 type Way = (u16, Option<(Step, bool)>);
 
-/// The paths to an unconfirmed example or counterexample. `rounds` has one map per round, in
-/// descending order of rounds. Each map is keyed by a state's [`signature`].
+/// The paths to an unconfirmed example or counterexample. `rounds` lists the last round first. For
+/// each round, it maps a state's [`signature`] to that state's distance and next step.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, Way>)>,
     farthest: u16,
 }
 
-/// Returns a value that is equal for a real state and its abstraction in `round`, however the
-/// actors are permuted. The user's abstraction functions (`keys`) are applied to the history and to
-/// each actor that is still in an earlier round.
+/// Returns a lookup key that a real state shares with its abstract state in `round`. Permuting the
+/// actors does not change the key. The user's abstraction functions (`keys`) are applied to the
+/// history, and to each actor that has not reached `round`.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {
@@ -64,7 +64,7 @@ fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> 
 }
 
 impl Guide {
-    /// Searches one round, and records the paths to `target`. Call this for the last round first.
+    /// Searches one round, and records the paths to `target`. Add rounds in descending order.
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,

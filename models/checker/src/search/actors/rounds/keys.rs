@@ -12,13 +12,12 @@ use crate::search::actors::ids::{Cache, Part, Tuple, at, locals};
 use crate::search::actors::model::scopes::{Round, RoundHints};
 use crate::search::erased::ErasedState;
 
-/// A per-thread cache of the `RoundHints` functions. A key has the same id in every clone.
+/// Caches the results of the user's `RoundHints` functions for one thread. Clones share key ids.
 #[derive(Clone)]
 pub struct Keys {
     hints: RoundHints,
     /// The interned `(actor, key)` pairs. The actor is `None` for the key of a history.
     values: Mirror<(Option<usize>, ErasedState)>,
-    /// `keys[part][id]` caches the result of `key`.
     keys: [Vec<Option<Id>>; 2],
     rounds: Vec<Option<Round>>,
 }
@@ -55,8 +54,8 @@ impl Keys {
         })
     }
 
-    /// Returns the key of a local state or a history. If `id` identifies a set of such values, they
-    /// must all have the same key.
+    /// Returns the key of a local state or history: the part that later rounds can observe. `id`
+    /// may also identify a set whose members all have the same key.
     pub fn key(&mut self, cache: &Cache, part: Part, id: Id) -> Id {
         let (id, model) = (cache.first_member(id), &cache.model);
         *at(&mut self.keys[part as usize], id).get_or_insert_with(|| {
@@ -76,7 +75,7 @@ impl Keys {
         format!("{:?}", self.values.get(key).1)
     }
 
-    /// Splits `values` into sets with equal keys. Returns the sets' ids, by first occurrence.
+    /// Groups `values` by key. Returns the id of each group, in order of first occurrence.
     pub fn split(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> Vec<Id> {
         let keys = values
             .iter()
@@ -88,7 +87,7 @@ impl Keys {
             .collect()
     }
 
-    /// Maps each key to the set of values with that key. `values` must be closed under permutation.
+    /// Groups `values` into a map from key id to set id. `values` must be closed under symmetry.
     pub fn members(&mut self, cache: &mut Cache, part: Part, values: &[Id]) -> HashMap<Id, Id> {
         let (sets, group) = (
             HashSet::from_iter(self.split(cache, part, values)),

@@ -9,9 +9,9 @@
 //!   different rounds commute (checked in `recording`). Symmetry permutations preserve rounds and
 //!   keys (checked in `keys`).
 //!
-//! A round begins in an abstract state, called a *start*: one key for each actor and one for the
-//! history. The module `start` explores one round from there. Each combination of keys that it
-//! reaches is a start of the next round. `pass` loops over rounds, and `confirm` finds real runs.
+//! A round begins in a *start state*: one key for each actor and one for the history. The module
+//! `start` explores one round from there. Each combination of keys reached is a start state of the
+//! next round. The module `pass` loops over the rounds, and `confirm` finds real runs.
 
 mod confirm;
 mod keys;
@@ -39,8 +39,8 @@ use worker::Worker;
 const NO_SCOPE: &str = "Rounds check only conditions on the history, on single actors and on pairs: \
                         see `ModelCheck::invariant`.";
 
-/// Searches round by round. A first pass merges states that differ only in their messages. If that
-/// pass finds a result that no real run confirms, a second pass runs without merging.
+/// Searches round by round. A first pass over-approximates by merging states that differ only in
+/// their messages. If a property remains undecided, a second pass runs without merging.
 pub fn search(
     cache: &Cache,
     (plan, hints): (&Plan, &RoundHints),

@@ -83,7 +83,7 @@ impl Results {
     }
 }
 
-/// A set of abstract states. State `i` was first reached from start state number `parents[i]`.
+/// A set of states without messages. `parents[i]` is the start state that first led to state `i`.
 #[derive(Default)]
 struct Traced {
     tuples: Lists,
@@ -127,9 +127,9 @@ pub struct Pass<'a> {
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
-    /// The properties with an abstract example or counterexample that no real run has confirmed.
+    /// The properties whose suspected example or counterexample was not reproduced in the model.
     unconfirmed: Mask,
-    /// For each property, the number of suspected examples or counterexamples in this round.
+    /// For each property, the number of calls to `confirm` in this round.
     suspects: [usize; Mask::BITS as usize],
 }
 
@@ -261,8 +261,8 @@ impl<'a> Pass<'a> {
     }
 
     /// Builds the start states of `round` from the previous round's end states, up to symmetry. An
-    /// end state has only *keys*: the parts of local states and histories that later rounds can
-    /// observe. Each key is replaced by the set of values from earlier rounds that have that key.
+    /// end state reduces each local state and history to a *key*: the part that later rounds can
+    /// observe. A start state expands each key to the set of matching values from earlier rounds.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -285,7 +285,7 @@ impl<'a> Pass<'a> {
     }
 
     /// Searches `layer.round` from each start state. Returns `Some` if the whole search must stop.
-    /// Results are merged in start-state order, so they do not depend on the number of threads.
+    /// Results are merged in the order of `layer.starts`, so the thread count cannot affect them.
     fn search_round(
         &mut self,
         workers: &mut [Worker],
@@ -339,8 +339,8 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Runs one search per start state in `batch`, in parallel. A suspected violation stops its own
-    /// search and those later in the batch, because a bug can give a round very many states.
+    /// Runs one search per start state in `batch`, in parallel. If a search suspects a violation,
+    /// it stops, and so do all later ones, because a bug can make the round's state space huge.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -415,8 +415,8 @@ impl<'a> Pass<'a> {
             .absorb(cache, steps.recorder, steps.round, &effects);
     }
 
-    /// Looks for a real run that confirms a suspected example or counterexample of `property`. To
-    /// limit the cost, only the property's 1st, 2nd, 4th, 8th, ... suspect in a round is tried.
+    /// Tries to reproduce a suspected example or counterexample of `property` in the model. To
+    /// limit the cost, only calls 1, 2, 4, 8, ... for each property and round make an attempt.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

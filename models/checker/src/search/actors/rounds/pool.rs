@@ -35,9 +35,9 @@ pub struct Pool {
     /// One map for local states and one for histories, indexed by [`Part`]. Each maps an id to the
     /// lowest round that reached it. An id from the initial state maps to `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state per symmetry orbit. The flag is set once [`Self::close`] has expanded it.
+    /// One local state per symmetry orbit, and whether [`Self::close`] has expanded that state.
     orbits: Vec<(Id, bool)>,
-    /// The rounds that sent each message: `[at the previous close(), now]`.
+    /// The rounds in which each message was sent: `[as of the last call to close, as of now]`.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -100,11 +100,11 @@ impl Pool {
         self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
     }
 
-    /// Returns the rounds, other than `searched`, in which a new step has become possible. Returns
-    /// `None` if a resource limit was reached.
+    /// Returns the rounds in which a new step has become possible, omitting the round `searched`.
+    /// Returns `None` if a resource limit was reached.
     ///
-    /// Applies every input to each local state that is new since the previous call. An older state
-    /// receives only the messages that have since been sent in an additional round.
+    /// The work is incremental. Local states added since the last call are tried with every input.
+    /// Older states are tried only with the messages whose `Sent` value has changed.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

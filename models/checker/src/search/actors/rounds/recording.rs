@@ -1,13 +1,13 @@
 //! Checks that sorting a run's steps by round (term or ballot) preserves Stateright's `history`.
 //!
-//! A `Record` is one call of `record_msg_in` or `record_msg_out`. It is *inert* if it is a no-op on
-//! every history reached so far. The search guesses that a no-op on the initial history is inert.
-//! If a guess proves wrong, the round is searched again.
+//! A `Record` is one call of `record_msg_in` or `record_msg_out`. A record is *inert* if it changes
+//! none of the histories reached so far. If a record leaves the initial history unchanged, the
+//! search guesses that the record is inert. After a wrong guess, the round is searched again.
 //!
-//! Let `A B` be a sorted run, and let `e` be a step such that `A B e` sorts to `A e B`. These two
-//! runs have the same history if `e` commutes with each step `f` of `B`. The search reaches the
-//! histories of all sorted runs, including `A B` and `A e B`. It therefore suffices to check
-//! `e(f(h)) == f(e(h))` where the search has reached the histories `f(h)`, `e(h)` and `f(e(h))`.
+//! Suppose that the run `A B` is sorted, and that with one more step `e`, `A B e` sorts to `A e B`.
+//! Sorting preserves the history if `e` commutes with each step `f` of `B`. The search reaches the
+//! histories of all sorted runs, including `A B` and `A e B`. So it suffices to check
+//! `e(f(h)) == f(e(h))` for each history `h` such that `f(h)`, `e(h)` and `f(e(h))` were reached.
 
 use foldhash::HashMap;
 use itertools::{Itertools, iproduct};
@@ -32,7 +32,7 @@ pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each history update is assumed to be a no-op. Permuting actors preserves the flag.
+    /// Whether each `Record` is assumed to be a no-op. Symmetric records have the same flag.
     is_inert: HashMap<Record, bool>,
     /// The lowest and the highest round in which each `Effect` occurred.
     effects: HashMap<Effect, (Round, Round)>,
@@ -100,7 +100,7 @@ impl Recorder {
         }
     }
 
-    /// Clears `is_inert` for each assumed no-op that changes a history. True if there was one.
+    /// Clears `is_inert` for each record that changes some history. Returns true if a flag changed.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_inert
@@ -113,8 +113,8 @@ impl Recorder {
         !wrong.is_empty()
     }
 
-    /// True if `check_commutation` would fit into memory. If the search ended early
-    /// (`has_stopped`), the result is true only if the check would also take at most a few seconds.
+    /// True if `check_commutation` is cheap enough to run. It must fit into memory. If the search
+    /// ended early (`has_stopped`), the check must also finish within a few seconds.
     pub fn is_affordable(
         &self,
         histories: usize,

@@ -14,7 +14,7 @@ use crate::search::synchronous::Mask;
 
 pub struct StartSearch {
     pub search: Subsumption,
-    /// The properties with an example or counterexample in this search. Those may be spurious.
+    /// The properties for which this search found a possibly spurious example or counterexample.
     pub suspected: Mask,
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
@@ -66,7 +66,7 @@ impl StartSearch {
     ///
     /// Skipping such states would be unsound: this search reorders steps by round, and a reordered
     /// run may leave the boundary although the real run stays inside. Exploring them is sound, but
-    /// may not terminate. So the caller samples states, and abandons the search if one is outside.
+    /// may not terminate. So the caller tests some successors, and gives up if a test fails.
     fn check_boundary(
         &self,
         steps: &mut RoundSteps<'_>,

@@ -15,9 +15,9 @@ use crate::search::actors::ids::{Cache, Input, Part};
 use crate::search::actors::model::Mark;
 use crate::search::actors::model::scopes::Round;
 
-/// The steps of one protocol round, such as a ballot. An actor that has not yet entered the round
-/// has a set of possible states, and can step from each of them. Messages from other rounds are
-/// always available for delivery.
+/// The steps of one protocol round, such as a ballot. Until an actor enters the round, the search
+/// represents it by a set of possible states, and takes steps from each of them. Messages from
+/// other rounds are always available for delivery.
 pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,
@@ -26,7 +26,7 @@ pub struct RoundSteps<'a> {
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// Caches the result of applying an `Effect` to a set of histories: one set per `history_key`.
+    /// Caches `(set of histories, updates) -> updated histories`, with one result set per key.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

@@ -24,7 +24,7 @@ impl Worker {
     }
 
     /// Returns a step's outcome and the actor's resulting `Round` (term or ballot). Returns `None`
-    /// if the model takes no step, or if `ModelCheck::postpone` or `ModelCheck::bound` disables it.
+    /// if `input` causes no step, is postponed, or leads outside `ModelCheck::bound`.
     pub fn step(&mut self, from: Id, input: Input) -> Option<(Arc<Outcome>, Round)> {
         let event = (self.cache.model.actor(from), input);
         if self.cache.is_postponed(input) {

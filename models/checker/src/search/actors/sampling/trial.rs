@@ -12,7 +12,7 @@ use crate::search::monitor::Monitor;
 
 /// The number of steps between two checks of the resource limits.
 const CHECK_EVERY: usize = 1024;
-/// One run in this many lasts until `horizon`, even if its liveness goal holds much earlier.
+/// One run in this many continues for the whole `Sampling::horizon`, even after reaching its goal.
 const WHOLE_EVERY: u64 = 20;
 
 /// A liveness property to measure.
@@ -49,7 +49,7 @@ pub struct Course {
     pub woken: Option<Id>,
     /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
-    /// Whether the goal became false again after it had held long enough to count as stable.
+    /// True if the goal held for the confirmation period (see `Trial::settle`), then became false.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub shown: Vec<(usize, usize)>,
@@ -75,7 +75,7 @@ pub struct Trial<'a> {
     pub target: Option<usize>,
     pub from: Beginning,
     pub seed: u64,
-    /// Makes the run last until `horizon`. One run in `WHOLE_EVERY` does so even without this flag.
+    /// Continues the run for the whole `Sampling::horizon`, even after it reaches its goal.
     pub is_whole: bool,
     /// `is_open[i]` is true if this run must evaluate property `i` (a state or step property).
     pub is_open: Vec<bool>,
@@ -139,9 +139,9 @@ impl Trial<'_> {
 
     /// Warms the system up, crashes actors, and measures the time to reach the goal of `all[own]`.
     ///
-    /// If that property has a client, the warm-up waits for the goals of the client-free properties
-    /// that are expected to hold. The client starts at the crash, so its requests are fresh. If
-    /// there is no client or no such property, the warm-up runs `all[own]` itself to its goal.
+    /// By default, the warm-up waits for that same goal. If `all[own]` has a client, the warm-up
+    /// prefers the goals of properties that have no client and are expected to hold. If such
+    /// properties exist, the client starts only at the crash, so that its requests are new.
     fn fail_over(
         &self,
         world: &mut dyn World,
@@ -194,11 +194,11 @@ impl Trial<'_> {
         })
     }
 
-    /// Runs until all `goals` have held continuously for the longest timer duration seen so far.
-    /// That duration is clamped to between `horizon / 10` and `horizon`.
+    /// Runs until all `goals` have held throughout a confirmation period. This period is the
+    /// longest timer duration seen so far, clamped to `horizon / 10..=horizon`.
     ///
-    /// Returns the time from this call to the moment when the goals last became true. If
-    /// `has_trigger` is set, the result is the longest time from a trigger to its goal.
+    /// If `has_trigger` is set, returns the longest time from a trigger to its goal. Otherwise
+    /// returns the time from this call until the goals last became true.
     fn settle(
         &self,
         world: &mut dyn World,

@@ -39,14 +39,14 @@ type Slot = (Duration, Rank, u64);
 
 enum Event<A: CheckableActor> {
     Step(Action<A>),
-    /// A test client sends its requests. The field indexes the liveness property that defines it.
+    /// The client of the liveness property with this index sends its requests.
     Client(usize),
     Wake(Id),
 }
 
 pub struct Sampled<'a, A: CheckableActor, C, H: History> {
     pub model: &'a PartialSynchrony<A, C, H>,
-    /// The state and step properties.
+    /// The properties that are evaluated on a single state or a single step.
     pub properties: &'a [Property<PartialSynchrony<A, C, H>>],
     /// Whether any property may read more than the actors' states and the history.
     pub reads_network: bool,
@@ -56,8 +56,8 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     of: &'a Sampled<'a, A, C, H>,
     trial: &'a Trial<'a>,
     random: Rng,
-    /// The current state. It is never marked as stabilised, because some safety properties skip
-    /// stabilised states. Messages live in `queue`, and `fill_network` copies them here on demand.
+    /// The current state. It is never marked as stabilised, because some safety properties would
+    /// then be skipped. Its network is stale until `fill_network` copies the messages from `queue`.
     state: State<A, H>,
     hosts: Vec<Box<dyn Host<A>>>,
     queue: BTreeMap<Slot, Event<A>>,
@@ -66,7 +66,7 @@ struct Actors<'a, A: CheckableActor, C, H: History> {
     links: BTreeMap<(Id, Id), Slot>,
     /// Whether each liveness property is waiting for its goal.
     is_waiting: Vec<bool>,
-    /// The number of steps at the present instant.
+    /// The number of steps since the simulated clock last advanced.
     instant: usize,
     course: Course,
 }
@@ -325,8 +325,8 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             && (self.is_waiting[target] || liveness.trigger.as_ref().is_none_or(|it| it(&running)))
     }
 
-    /// Runs actor `id`'s handler for `action`, and executes the resulting commands. An `action` of
-    /// `None` means that the timer of the actor's `Host` wrapper has fired.
+    /// Runs actor `id`'s handler for `action`, and executes the resulting commands. `None` stands
+    /// for a timeout of the actor's `Host`, a wrapper that simulates, for example, a slow disk.
     fn handle(&mut self, id: Id, action: Option<Action<A>>) {
         let (model, index, mut out) = (&self.of.model.model, usize::from(id), Out::new());
         let old = Arc::clone(&self.state.actors.actor_states[index]);
@@ -364,7 +364,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Rank::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // If a `Host` wrapper's timer fired, there is no action. Properties then see `Recover`.
+            // A `Host` timeout has no `Action`, so pass `Recover` to the properties as a stand-in.
             self.judge(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
@@ -467,7 +467,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Asserts that a recorded step matches `next_state`. Skipped if actors have `Host` wrappers.
+    /// Asserts that a reported step matches `ActorModel::next_state`, unless a `Host` is in use.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();

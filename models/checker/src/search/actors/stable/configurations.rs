@@ -1,4 +1,4 @@
-//! Stores the *configurations* after stabilisation, and caches the actors' steps. A configuration
+//! Stores post-stabilisation *configurations*, and caches the actors' steps. A configuration
 //! consists of the local states, the history and the set of actors that stay down.
 
 use foldhash::HashMap;
@@ -20,8 +20,8 @@ pub const IN_FLIGHT_MAX: usize = 256;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The position, in a configuration's slice of ids, that holds an index into
-/// `Configurations::downs`. This search does not need `LAST_DELIVERED`, so it reuses that position.
+/// `words[DOWN]` identifies a configuration's crashed actors, as an index into
+/// `Configurations::downs`. It reuses the `LAST_DELIVERED` slot, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type Words = SmallVec<[Id; 24]>;
@@ -39,8 +39,8 @@ pub struct Safety {
     pub sees_crashes: bool,
 }
 
-/// The result of one actor's step. `sent` (envelopes) and `set` (timers that the step sets) are
-/// indexes into [`Configurations::lists`].
+/// The result of one actor's step. `sent` and `set` are indexes into [`Configurations::lists`].
+/// They identify the envelopes that the step sends and the timers that it sets.
 #[derive(Clone, Copy)]
 pub struct Step {
     local: Id,
@@ -65,7 +65,7 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
-    /// The length of a configuration, in ids.
+    /// The number of ids (`words`) that encode one configuration.
     pub width: usize,
     pub all: Lists,
     /// The status of the liveness properties in each configuration. Empty in a safety search.
@@ -77,18 +77,18 @@ pub struct Configurations {
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// Maps `(actor, class)` to the one local state that is stored for the actor if it has crashed.
-    /// A class is a set of local states that no property can tell apart.
+    /// Maps `(actor, class)` to the local state that represents the class when the actor is down. A
+    /// class is a set of local states that no property can tell apart.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
     /// The interned lists of envelopes and of timeouts. Lists of timeouts are sorted.
     pub lists: Lists,
-    /// Detects obsolete messages (ignored forever). Without a detector, they stay in flight.
+    /// Detects messages that their receivers will ignore forever. If `None`, they stay in flight.
     pub spent: Option<Spent>,
     routes: Vec<Route>,
     envelopes: u32,
-    /// The leads-to properties whose trigger became false again before their goal was reached.
+    /// The "P leads to Q" properties in which P became false again before Q held.
     pub dropped: Mask,
 }
 
@@ -156,8 +156,8 @@ impl Configurations {
     }
 
     /// Returns the undecided state properties for which the configuration `words` is an example or
-    /// a counterexample. The check is incremental, so the result must have been empty for the
-    /// predecessor, `before`. Pass an empty slice if there is no predecessor.
+    /// a counterexample. `before` is the preceding configuration, or empty if there is none. The
+    /// check is incremental, so it requires that `shown` found nothing in `before`.
     #[inline]
     pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -198,7 +198,7 @@ impl Configurations {
         all
     }
 
-    /// Looks up the route of an envelope that a step has sent or `add_route` has registered.
+    /// Returns the route of `envelope`, which must be registered by `step` or `add_route` first.
     #[inline]
     pub fn route(&self, envelope: Id) -> Route {
         self.routes[envelope as usize]
@@ -232,7 +232,7 @@ impl Configurations {
         number
     }
 
-    /// Interns a configuration, without the data that no property can read. The history and the
+    /// Interns a configuration, keeping only data that properties may read. The history and the
     /// local states come from `tuple`. The crashed actors come from `downs[down]`.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut words = Tuple::from_slice(tuple);
@@ -294,8 +294,8 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // `Spent::check` later verifies that obsolete messages stay obsolete after this step.
-        // Timeouts are exempt, because they fire only when no message is in flight.
+        // Record the step, so that `Spent::check` can verify that obsolete messages stay obsolete.
+        // Skip timeouts, because they fire only when no message is in flight.
         if let Some(spent) = self
             .spent
             .as_mut()

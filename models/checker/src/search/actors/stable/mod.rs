@@ -2,9 +2,9 @@
 //!
 //! * **Claim:** to decide liveness, it suffices to search from each reachable *tuple* (local states
 //!   and history) with an empty network, once for each set of actors that may stay crashed.
-//! * **Condition:** messages may be in flight at stabilisation, and delivering them must lead to a
+//! * **Condition:** delivering the messages that are in flight at stabilisation must lead to a
 //!   reachable tuple. This holds if the network drains and no bound disables a delivery or a random
-//!   choice. Also, the trigger of a leads-to property must stay true until its goal is true.
+//!   choice. Also, in "P leads to Q", the trigger P must stay true until Q is true.
 //! * **Check:** `asynchronous::conditions` checks the deliveries, and `asynchronous::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
@@ -39,7 +39,7 @@ use turns::Turns;
 /// A check starts extra threads only after this time, because they do not speed up short checks.
 const THREADS_AFTER: Duration = Duration::from_millis(50);
 
-/// The data that the searches in the modules `timed` and `turns` borrow.
+/// The shared inputs of a post-stabilisation search.
 pub struct Context<'a> {
     configurations: &'a mut Configurations,
     monitor: &'a Monitor<'a>,
@@ -56,7 +56,7 @@ impl Context<'_> {
             || self.monitor.limit(0, 0).is_some()
     }
 
-    /// The length limit for a run that repeats no state. A longer run suggests an infinite space.
+    /// The longest cycle-free path to follow. A longer path suggests an infinite state space.
     fn depth_max(&self) -> usize {
         self.monitor.settings.scaled_by_memory(20_000)
     }
@@ -91,7 +91,7 @@ impl Search {
         }
     }
 
-    /// The state in which the counterexample to property `index` stabilises, if one was found.
+    /// If property `index` has a counterexample, returns the point at which that run stabilises.
     fn witness(&self, (index, method): (usize, Method)) -> Option<Origin> {
         match &self.timers {
             _ if !self.decides(method) => None,
@@ -168,8 +168,8 @@ impl Searches {
 
     /// Searches the runs after stabilisation, starting from `tuples` (states without messages).
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
-        // True once a liveness search has found a violation that ends the whole check. The safety
-        // searches then stop too, because a livelock could keep them busy forever.
+        // `has_livelock` is set when a liveness violation ends the whole check. The safety searches
+        // then stop too, because a livelock could keep them busy forever.
         let has_livelock = AtomicBool::new(false);
         let visit = |search: &mut Search| {
             let is_abandoned = search.configurations.safety.and(Some(&has_livelock));
@@ -213,8 +213,8 @@ impl Searches {
         }
     }
 
-    /// Checks `properties` on the runs that stabilise in the state `(tuple, network)`. The actors
-    /// in `down` stay crashed. The mask `open` holds the properties that already await their goal.
+    /// Checks `properties` from one stabilisation state: local states `tuple`, messages `network`
+    /// and crashed actors `down`. `open` marks the leads-to properties whose goal is pending.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -309,8 +309,8 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // The report needs the run that takes longest to reach the goal. Only the first
-                // search builds one, because the sort above puts the longest wait first.
+                // The report shows the run with the longest wait for the goal. The searches are
+                // sorted by descending wait, so only the first one needs to build that run.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }

@@ -1,5 +1,5 @@
-//! Searches the post-stabilisation states of a model whose timers have no durations and fire in
-//! turn. It follows [`PartialSynchrony`](crate::PartialSynchrony), but its states omit the history.
+//! Searches the states that follow stabilisation. Timers have no durations here, and fire in turn.
+//! The semantics match [`PartialSynchrony`](crate::PartialSynchrony), without a history variable.
 
 use super::Context;
 use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, Words};
@@ -11,22 +11,22 @@ use crate::search::actors::verdicts::findings::{
 };
 use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
 
-/// How many steps after stabilisation a report shows if the run never repeats a state.
+/// If a reported run has no cycle, it is truncated this many steps after stabilisation.
 const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
-    /// Each state is a list of ids: `[configuration, fired, messages...]`. `fired` identifies the
-    /// timers that have had their turn in this round. The in-flight messages are sorted.
+    /// Each state is a list of ids: its `Configuration`, the set of timers that have already had
+    /// their turn to fire, and then the in-flight messages in sorted order.
     states: Lists,
     pub search: SynchronousSearch,
-    /// For each violated property, the point at which its counterexample stabilises.
+    /// For each violated property, where stabilisation occurs in the counterexample.
     origins: Vec<Option<Origin>>,
     cascade_origin: Option<Origin>,
     pub stopped: Option<(Stop, Trace, Origin)>,
 }
 
 impl Turns {
-    /// Creates a search for `count` properties. `leads_to` marks the *leads to* properties.
+    /// Creates a search for `count` properties. `leads_to` has a bit set for each `P ~> Q`.
     pub fn new(count: usize, leads_to: Mask) -> Self {
         Self {
             states: Lists::default(),
@@ -114,7 +114,7 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// Lists the enabled events. `words` must be the list of ids that is interned as `state[0]`.
+    /// `words` must be the contents of the interned `Configuration` `state[0]`.
     fn enabled(&mut self, state: &[Id], words: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);

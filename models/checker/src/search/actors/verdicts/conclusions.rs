@@ -55,7 +55,7 @@ pub struct Facts {
 pub struct Refusal {
     pub name: &'static str,
     pub why: String,
-    /// True if only the subsumption search has this problem, so `--search full` would avoid it.
+    /// True if the cause is a state-space reduction, so `--search full` would avoid the problem.
     pub is_of_tuples: bool,
 }
 
@@ -72,8 +72,8 @@ pub struct Measured {
 #[derive(Clone, Debug)]
 pub struct Settled {
     pub measured: Measured,
-    /// The most timeouts that can occur while a run waits for the goal, or `Some(None)` if there is
-    /// no maximum. `None` if timers have durations, because the wait is then measured as a time.
+    /// The maximum number of timeouts while a run waits for the goal. `Some(None)` means unbounded.
+    /// `None` means that timers have durations, so `measured.time` gives the wait instead.
     pub timeouts: Option<Option<u16>>,
     pub deadline: Option<Duration>,
     /// The interval between client retries, if the property declares a client.
@@ -98,8 +98,8 @@ pub struct Conclusions<'a, A: CheckableActor, C, H: History> {
     pub facts: Facts,
 }
 
-/// Truncates `run` after the first step that is an example or counterexample of `property`. Later
-/// steps can exist, because the search's single restart step is replayed as a crash and a recovery.
+/// Truncates `run` after the first step that is an example or counterexample of `property`. That
+/// step may not be the last, because replay expands a restart into a crash and a recovery.
 fn first_witness<M: stateright::Model>(
     model: &M,
     property: &Property<M>,
@@ -189,8 +189,8 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // If `tuples` is set, the search assumed an empty network at stabilisation. A lossless
-        // network might never become empty, so a replayed run must confirm `time`.
+        // The reduced search (`tuples.is_some()`) assumes an empty network at stabilisation. A
+        // lossless network might never become empty, so a replayed run must confirm `time`.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

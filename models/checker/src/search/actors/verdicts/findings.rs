@@ -11,8 +11,8 @@ pub const GROWS: &str = "After stabilisation, this run keeps reaching new states
 /// `Some` only for a client request or for the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// `(state, index)`: the last state before a run stabilises, and how it stabilises. `index` selects
-/// the set of actors that stay down (subsumption search), or an action of `state` (full search).
+/// `(state, index)`: `state` is the last state before stabilisation. In a subsumption search,
+/// `index` identifies the set of crashed actors. In a full search, it selects an action of `state`.
 pub type Origin = (Number, usize);
 
 /// A run as a list of interned events, which `replay` turns into a run of the model.
@@ -27,7 +27,7 @@ pub struct Script {
 pub struct Stabilised {
     /// The actors that stay down.
     pub down: Vec<usize>,
-    /// The index of the liveness property that supplies this run's client requests.
+    /// The client in this run, given as the index of the liveness property that declares it.
     pub client: Option<usize>,
     pub steps: Vec<TimedEvent>,
     /// The index in `steps` at which the cycle begins.

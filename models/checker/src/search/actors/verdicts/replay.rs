@@ -80,8 +80,8 @@ fn take_timed<A: CheckableActor, C, H: History>(
     }
 }
 
-/// Finds a deliverable message that the timed search would have discarded as obsolete: a `spent`
-/// predicate matches it, and its receiver ignores it.
+/// Finds a deliverable message that the timed search would have discarded as obsolete. Such a
+/// message satisfies a predicate in `model.spent`, and has no effect on its receiver.
 fn spent<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,
@@ -140,15 +140,15 @@ pub fn continued<A: CheckableActor, C, H: History>(
 ) -> Option<Run<PartialSynchrony<A, C, H>>> {
     let (stem, lap) = steps.split_at(cycle.unwrap_or(steps.len()));
     follow(typed, &mut run, stem)?;
-    // Replay the cycle up to three times, until an iteration ends in the state where it began. The
-    // first iteration may change data that the search ignores: for example, the `Network` variant,
-    // or the status of another leads-to property.
+    // The first lap of the cycle may not return to its starting state, because the search ignores
+    // some data, such as the `Network` variant or the status of other leads-to properties. Replay
+    // up to three laps, until one does return.
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // A cycle that consists of one timeout is a self-loop. The fairness check treats it as
-        // stuttering, which is unfair if another timeout is enabled. So turn the first tick of the
-        // delay into a separate `Wait` step.
+        // The fairness check mistakes a cycle of a single timeout for stuttering, and rejects the
+        // cycle if another timeout is enabled. Give the cycle a second step by turning the first
+        // tick of the delay into a `Wait`.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };

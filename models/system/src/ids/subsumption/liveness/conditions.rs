@@ -1,5 +1,5 @@
-//! Checks the steps between stabilisation and the first timeout. The main liveness search skips
-//! those steps, because it starts with an empty network.
+//! Checks the steps between stabilisation and the first timeout. The main liveness search never
+//! sees those steps, because it starts from states with an empty network.
 
 use foldhash::HashSet;
 use itertools::Itertools;
@@ -18,9 +18,9 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
     numbers.map(|number| kept.state(number))
 }
 
-/// Looks for a delivery or disk flush that can cause itself again through a chain of messages. Such
-/// a cycle could keep the network from draining after stabilisation. A separate check,
-/// `check_forgetting`, covers the messages that the search discards as obsolete.
+/// Looks for a delivery or disk flush that can trigger itself through a chain of messages. Such a
+/// cycle could keep the network from draining after stabilisation. Messages that were discarded as
+/// obsolete are ignored here, because `check_forgetting` verifies that they have no effect.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -87,8 +87,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Scans all steps before stabilisation, and the deliveries and flushes right after it. For each
-/// "P leads to Q", records whether `P && !Q` ever holds, and whether `!P && !Q` can come next.
+/// For each "P leads to Q", records whether `P && !Q` ever holds, and whether `!P && !Q` can come
+/// next. Covers all pre-stabilisation steps, and the deliveries and flushes just after stabilising.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -101,8 +101,7 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut judge);
         seen.step(before.0, after.0);
-        // `.1` is the result of `tell_apart`: true if permuting the processes changes the value of
-        // a trigger or a goal. Each permuted copy of the step must then be recorded separately.
+        // If `tell_apart` found an asymmetric property, record every permuted copy of the step too.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -114,8 +113,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // `kept` omits the state after a crash if that crash cannot affect other processes. Rebuild the
-    // omitted states by crashing each set of processes that may be down together.
+    // The safety search does not store (in `kept`) the result of a crash that cannot affect other
+    // processes. Rebuild those states by crashing each set of processes that may be down together.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

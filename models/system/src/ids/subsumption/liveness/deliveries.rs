@@ -40,15 +40,15 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and a mask of the liveness goals that are unmet on some path to it.
-/// [`Goals::joined`] defines when a goal is unmet on a path.
+/// A quiescent state, and the liveness goals that fail on some path to it. An eventually-always
+/// goal fails if it is unmet anywhere on the path. Other goals fail only if unmet throughout.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
 enum Mode {
-    /// All processes run. The field holds the goals and triggers that were true one step earlier.
+    /// All processes run. `Marks` lists the liveness goals and triggers that held one step ago.
     Whole(Marks),
-    /// Only some processes run. The field is the set `unchanging` of [`Deliveries::ends_by_parts`].
+    /// Only some processes run. The field holds those that are assumed to keep their state.
     Part(ProcessSet),
 }
 
@@ -70,8 +70,8 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. If so, `due()` merges the goals of each property
-    /// into one bit, because permuting the processes may reorder those goals.
+    /// Whether the search uses symmetry reduction. If so, `due()` keeps one bit per property, not
+    /// one per goal, because permuting the processes may reorder the goals of a property.
     pub is_symmetric: bool,
     /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
@@ -88,7 +88,7 @@ pub struct Deliveries<'a> {
     /// The depth-first stack. Each entry is a state's hash and the action that led to that state.
     way: Vec<(Key, Action)>,
     spare: Vec<Vec<Action>>,
-    /// The number of states visited since the last call of the [`Limit`].
+    /// The number of states visited since the resource limits were last checked.
     uncounted: usize,
 }
 
@@ -125,7 +125,7 @@ impl<'a> Deliveries<'a> {
         })
     }
 
-    /// See [`Invariants::check`].
+    /// Adds the invariants that `state` violates to `self.violated`, and stops checking them.
     #[inline]
     pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>) {
         self.invariants.check(state, changed, &mut self.violated);
@@ -155,8 +155,9 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > REMEMBERED_MAX {
             self.ends.clear();
         }
-        // `ends_by_parts` skips intermediate states. That is sound if all goals are "eventually
-        // always" (`blanks` is set only then), and all are false just before or after `action`.
+        // `ends_by_parts` skips intermediate states, which is sound under two conditions. Every
+        // goal must be eventually-always, which `blanks.is_some()` implies. Every goal must also be
+        // false in the same state, just before or just after `action`.
         let is_blind = self.goals.blanks.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -182,14 +183,14 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. The search interleaves only a set
-    /// of processes, `inside`, so its cached result is independent of the other processes.
+    /// Finds the quiescent states with a partial-order reduction. Only the processes in the set
+    /// `inside` are interleaved, so the cached result does not depend on the other processes.
     ///
-    /// Every other process receives its messages last, in one fixed order. It joins `inside` if it
-    /// sends a message, buffers a write or affects the client. It also joins if it receives two
-    /// different messages and one of them changes its state.
+    /// An outside process receives its messages last, in one fixed order. It is moved to `inside`
+    /// if it sends a message, buffers a write or emits an output to which the client reacts. It is
+    /// also moved if it receives two different messages and one of them changes its state.
     ///
-    /// `unchanging` holds the `inside` processes that reply without changing state. They receive
+    /// The subset `unchanging` holds the processes that reply without changing state. They receive
     /// each message immediately. This is sound because their replies can still be delayed.
     fn ends_by_parts(
         &mut self,
@@ -233,8 +234,8 @@ impl<'a> Deliveries<'a> {
                             unchanging.insert(to);
                         }
                     }
-                    // If a duplicate changes the receiver again, check the invariants first. No
-                    // other code visits the state between the two deliveries.
+                    // A duplicate message is about to change the receiver a second time. Check the
+                    // invariants now, because no other code visits this intermediate state.
                     if changes && receiver != parts(state).0[to.index()] {
                         self.check(&whole, None);
                     }
@@ -251,7 +252,8 @@ impl<'a> Deliveries<'a> {
     /// Runs only the `inside` processes until they are quiescent. Messages to other processes stay
     /// in flight. Returns one of:
     /// * `Some((list, None))`, where `list` is the id of the list of resulting states;
-    /// * `Some((0, Some(p)))` if `p` is in `unchanging` but changes state or affects the client;
+    /// * `Some((0, Some(p)))` if `p` was wrongly put in `unchanging`: it changes its state, or
+    ///   emits an output to which the client reacts;
     /// * `None` if the deliveries never end or the search hits a resource limit.
     fn search_part(
         &mut self,
@@ -286,8 +288,8 @@ impl<'a> Deliveries<'a> {
         })
     }
 
-    /// Searches depth-first for the quiescent states reachable from `state`, and returns the id of
-    /// their list. `action` is the step that led to `state`.
+    /// Searches depth-first from `state`, which `action` has just produced. Returns the id of the
+    /// interned list of reachable quiescent states.
     fn search(
         &mut self,
         context @ (system, _): Context<'_>,

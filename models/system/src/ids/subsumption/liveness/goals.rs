@@ -11,7 +11,7 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, News};
 
-/// If the symmetry group is larger than this, `Goals::tell_apart` only swaps pairs of processes.
+/// `Goals::tell_apart` tries all permutations up to this group size, and only swaps beyond it.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
@@ -29,7 +29,7 @@ impl Marks {
     }
 }
 
-/// Summarises all visited steps. `due` has each goal that was triggered but false in some state.
+/// A summary of all visited steps. A goal is in `due` if it was triggered but false in some state.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -58,15 +58,15 @@ pub struct Goals<'a> {
     /// For each liveness property, its index in `subject` and the mask of its goal bits.
     pub properties: Vec<(usize, Mask)>,
     goals: Vec<Predicate>,
-    /// The trigger of each entry of `goals`. If a goal has no trigger, its entry here is ignored.
+    /// The trigger of each goal. An entry is ignored unless its bit is set in `with_trigger`.
     triggers: Vec<Predicate>,
     pub with_trigger: Mask,
-    /// The bits of the *eventually always* properties. Unlike other liveness properties, they are
-    /// violated by a cycle even if the goal is false in only one of its states.
+    /// The bits of the *eventually always* properties. A cycle violates such a property if the goal
+    /// is false in some state of the cycle. For other properties, it must be false in every state.
     pub lasting: Mask,
-    /// The placeholders that `forget` writes: an application state for each `Stage` of the
-    /// `NewWork` client, and a crashed state for each process. `None` if the real values may
-    /// matter, because a goal may read them or because the application retries requests.
+    /// The placeholders with which `forget` overwrites irrelevant data. The first list has an
+    /// application state per `Stage` of the client. The second has a crashed state per process.
+    /// `None` if the data may matter: a property may read it, or the application retries requests.
     pub blanks: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -138,8 +138,8 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// True if a property is found to be asymmetric: permuting the processes of `state` changes how
-    /// many of its goals or triggers hold. Only counts matter, because permuting may reorder goals.
+    /// True if permuting the processes of `state` changes how many goals or triggers of some
+    /// property hold. This compares counts, because even a symmetric property's goals may reorder.
     pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -164,22 +164,22 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// Collapses `mask` to one bit per property, by OR-ing a property's bits into its lowest bit.
-    /// Permuting the processes may reorder a property's bits, but does not change this result.
+    /// Returns the lowest bit of each property that has some bit set in `mask`. The result stays
+    /// the same if a permutation of the processes reorders a property's bits.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
     }
 
-    /// Combines the unmet goals of two consecutive segments of a run. An *eventually always* goal
-    /// (`lasting`) need only be unmet in one segment. Every other goal must be unmet in both.
+    /// Combines the unmet goals of two consecutive segments of a run. Takes the union for
+    /// *eventually always* goals (`lasting`), and the intersection for all other goals.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
         (first | second) & self.lasting | first & second
     }
 
-    /// True if the `NewWork` client, which submits requests after stabilisation, has started in
-    /// `state` and would react to `outputs` at some stage. Always false if `blanks` is `None`.
+    /// True if the post-stabilisation client (`NewWork`) has started, and `outputs` would affect it
+    /// in at least one `Stage`. Always false if `forget` is disabled (`blanks` is `None`).
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
@@ -189,8 +189,8 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Resets the application's state, the fault counts and the states of crashed processes, to
-    /// shrink the state space. Does nothing if this data may matter (`blanks` is `None`).
+    /// Shrinks the state space, unless `blanks` is `None`. Resets the fault counts, and replaces
+    /// the states of the application and of crashed processes with the placeholders in `blanks`.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, blanks)) = &self.blanks else {
             return;

@@ -1,5 +1,5 @@
-//! Builds the graph of the quiescent states after stabilisation. Each edge is an *exchange*: a
-//! timeout or a request, followed by all the deliveries and flushes that it causes.
+//! Builds the graph of a stabilised system's quiescent states. Each edge is an *exchange*: one
+//! timeout or request, followed by all the resulting deliveries and disk flushes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -15,8 +15,8 @@ use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
 
-/// If a run has this many timeouts without repeating a state, the graph is presumed infinite. A
-/// higher memory limit scales this threshold up.
+/// If a run has this many timeouts without repeating a state, the graph is presumed infinite. The
+/// search raises this threshold if the user allows more memory.
 pub const TIMEOUTS_MAX: usize = 1000;
 /// Beyond this depth, the search expands only a few nodes at a time. It is then nearly depth-first,
 /// and reaches `TIMEOUTS_MAX` quickly if the graph is infinite.
@@ -24,8 +24,8 @@ const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// The quiescent state, or `None` for an auxiliary vertex that splits an edge. An edge is split
-    /// if its unmet liveness goals cannot be derived from its endpoints. `due` then stores them.
+    /// The quiescent state, or `None` for an auxiliary vertex. If an edge's unmet liveness goals do
+    /// not follow from its endpoints, an auxiliary vertex splits the edge and holds them in `due`.
     place: Option<Place>,
     due: Mask,
     /// The vertex from which the search first reached this one.
@@ -59,7 +59,7 @@ impl Graph {
         self.places.len()
     }
 
-    /// The id of a node's interned state, or `None` for an auxiliary node in the middle of an edge.
+    /// The id of the node's state, or `None` if the node only splits an edge (see `Vertex::place`).
     pub fn state(&self, node: Node) -> Option<Id> {
         self.vertices[node as usize].place.map(|it| it.state)
     }
@@ -68,7 +68,7 @@ impl Graph {
         &self.edges[self.vertices[node as usize].edges.clone()]
     }
 
-    /// The path of quiescent states from a start state to `node`.
+    /// The path by which the search first reached `node`, starting at a root of the graph.
     pub fn way_to(&self, node: Node) -> Vec<Node> {
         let back = std::iter::successors(Some(node), |it| self.vertices[*it as usize].parent);
         let mut way: Vec<Node> = back.collect();
@@ -106,8 +106,8 @@ impl Graph {
         })
     }
 
-    /// Expands all reachable nodes, but stops if `limit` returns `Some`. `limit` receives the total
-    /// number of quiescent states, and the number of other states visited since its last call.
+    /// Expands nodes until none is left or `limit` returns `Some`. The arguments of `limit` are the
+    /// total number of quiescent states, and the number of newly visited non-quiescent states.
     pub fn complete(
         &mut self,
         goals: &Goals<'_>,

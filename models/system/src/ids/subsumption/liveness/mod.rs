@@ -1,8 +1,8 @@
 //! Checks liveness under [partial synchrony](crate::ids::settling).
 //!
-//! The system may stabilise in every state that the safety search stored. From there, it moves
-//! between quiescent states. Each move, called an *exchange*, is a timeout or a request, followed
-//! by all the deliveries and disk flushes that it causes.
+//! The system may stabilise in any state that the safety search stored. From there, it moves
+//! between quiescent states, in which no message is in flight. Each move, called an *exchange*, is
+//! a timeout or a request, followed by all the deliveries and disk flushes that it causes.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -16,7 +16,7 @@
 //! transition cache. The reductions' soundness checks read that cache, so they must run first.
 //!
 //! If all goals read only the running processes, the search can ignore the application's history
-//! and the crashed processes. An exchange can then be computed from its participants alone.
+//! and the crashed processes. An exchange then depends only on the processes that take part in it.
 //!
 //! The search begins with symmetry reduction, if possible. The reduced graph over-approximates the
 //! runs of the system, so a violation in it may be spurious. The search therefore turns symmetry
@@ -53,7 +53,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// If a run never repeats a state, its report is cut off after this many `(timeouts, deliveries)`.
+/// The most `(timeouts, deliveries)` to show of an endless run that never repeats a state.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -101,8 +101,8 @@ pub struct Liveness<'a> {
     pub evaluated: Vec<usize>,
 }
 
-/// Whether the liveness search can use symmetry. Processes must take turns to start elections, and
-/// every permutation must map each `tolerated` set of crashed processes to a `tolerated` set.
+/// Whether the liveness search can use symmetry. Processes must take turns to start elections.
+/// Also, `tolerated` (the sets of processes that may stay down) must be closed under permutation.
 fn is_symmetric(subject: &dyn Subject) -> bool {
     let tables = subject.system().tables;
     let both = tables.symmetry.as_ref().zip(tables.settles.as_ref());
@@ -115,7 +115,7 @@ fn is_symmetric(subject: &dyn Subject) -> bool {
 }
 
 impl<'a> Liveness<'a> {
-    /// Prepares to check the first `count` properties. `None` if none is a liveness property.
+    /// Prepares to check the first `count` properties, if they include a liveness property.
     pub fn new(
         subject: &'a dyn Subject,
         count: usize,
@@ -149,8 +149,8 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Yields `(property index, is_bug)` for each liveness property that has a result, and then for
-    /// each violated invariant. `is_bug` is true if a replayed run confirms a violation.
+    /// Yields `(property index, is_bug)` for each liveness finding and then for each violated
+    /// invariant. `is_bug` is true if a replayed run confirms a violation.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
@@ -169,15 +169,15 @@ impl<'a> Liveness<'a> {
         self.graph.states()
     }
 
-    /// True if invariants on pairs of processes are fully checked only in quiescent states, because
-    /// the search may skip some interleavings of deliveries.
+    /// True if the search may skip some interleavings of deliveries. Invariants on pairs of
+    /// processes are then fully checked only when no message is in flight.
     pub fn skips_pairs(&self) -> bool {
         self.goals.blanks.is_some()
     }
 
-    /// Checks liveness from the states added to `kept` since the last call. Stops early with `Some`
-    /// if `limit` returns `Some` or if `is_enough` accepts an item of [`Self::found`]. Ignores the
-    /// invariants that are `Some` in `witnesses`, because they already fail before stabilisation.
+    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if
+    /// `limit` or `is_enough` stops the check early. `is_enough` sees each item of [`Self::found`].
+    /// Invariants with a counterexample in `witnesses` have already failed, so they are ignored.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -323,13 +323,13 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Marks each undecided property as `Holds`, or as `Refused` if a soundness condition fails.
-    /// Call this after `advance` has covered all stored states.
+    /// Decides the remaining properties: each holds, unless a soundness condition fails and makes
+    /// it `Refused`. Call this after `advance` has covered all stored states.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // The invariants count as checked only if `advance` covered every state. That is certain
-        // only if a liveness property is undecided, because `advance` stops once all are decided.
+        // `advance` stops early once every liveness property is decided. If one is still undecided,
+        // `advance` has covered every state, so the invariants are fully checked.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -361,8 +361,8 @@ impl<'a> Liveness<'a> {
         }
     }
 
-    /// Returns an explanation if deliveries could go on forever after stabilisation. The check
-    /// reads cached steps, which may come from another search, so false alarms are possible.
+    /// Returns an explanation if deliveries could go on forever after stabilisation. False alarms
+    /// are possible, because the transition cache may also hold steps from another search.
     pub fn endless_deliveries(&self, kept: &Antichains) -> Option<String> {
         let subject = self.goals.subject;
         let step = subject.sentence(conditions::endless_step(&subject.system(), kept)?);

@@ -14,8 +14,8 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::way;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle. The search ignores the history of requests and
-/// outputs, so several passes may be needed before the full state repeats.
+/// The maximum number of times to replay a cycle. The liveness graph omits the history of requests
+/// and outputs, so the full state may repeat only after several passes.
 const TURNS_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
@@ -30,8 +30,8 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run that ends by stabilising in `target`. `kept` holds the safety search's
-    /// states, and `number` identifies the one from which `target` was derived.
+    /// Builds a short run to `target`, a state just after stabilisation. `kept` holds the states of
+    /// the safety search. `target` was derived from the state with id `number`.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -113,8 +113,8 @@ impl<'a> Replay<'a> {
     }
 
     /// Appends one timeout or request, then the deliveries and disk flushes that lead to `target`.
-    /// If `wanted` is `Some`, the first action must be in that fairness class. Prefers a path that
-    /// leaves a liveness goal unmet. `bit` is the mask of that goal.
+    /// If `wanted` is `Some`, the first action must be in that fairness class. `bit` selects a
+    /// liveness property. Among several paths, prefers one on which that property's goal is unmet.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -150,8 +150,8 @@ impl<'a> Replay<'a> {
         found?.into_iter().try_for_each(|action| self.take(action))
     }
 
-    /// Extends the run to the nearest state that violates invariant `index`. Searches no further
-    /// than the next quiescent state.
+    /// Extends the run to the nearest state that violates invariant `index`. After the first step,
+    /// a path ends as soon as no delivery or disk flush is enabled.
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
@@ -213,8 +213,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes each enabled step whose whole effect `Goals::forget` would erase. The search cannot
-    /// see such steps, but the replayed cycle would be unfair without them.
+    /// Takes each enabled step that changes only data which the liveness graph omits (see
+    /// `Goals::forget`). Without these steps, the replayed cycle would be unfair.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);
@@ -245,8 +245,8 @@ impl<'a> Replay<'a> {
         None
     }
 
-    /// Repeats `cycle`. For fairness, each pass ends with the actions that stayed enabled but were
-    /// not taken. Returns the number of steps before the resulting cycle, or `None` if none forms.
+    /// Repeats `cycle` until a state recurs, and returns that state's first index in the run. For
+    /// fairness, each pass also takes the other actions that were enabled throughout the pass.
     pub fn repeat_fairly(&mut self, cycle: &[Action]) -> Option<usize> {
         self.repeat(|replay| {
             let mut waiting = replay.system.enabled(replay.last());

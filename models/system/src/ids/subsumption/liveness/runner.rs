@@ -25,11 +25,11 @@ pub struct Place {
 /// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
 pub struct Exchange {
     pub to: Place,
-    /// The liveness goals that are unmet along this edge. See `Goals::joined`.
+    /// The unmet liveness goals, combined over this edge's states by `Goals::joined`.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// False only for a request from the `NewWork` client. Reports count other edges as timeouts.
+    /// True unless the `NewWork` client submits a request. Reports use this to count timeouts.
     pub is_timeout: bool,
 }
 
@@ -40,7 +40,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The states that `Steps::starts` has already received or returned.
+    /// The earlier inputs and results of `Steps::starts`, which uses them to skip duplicates.
     started: Cache<()>,
 }
 
@@ -67,7 +67,7 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
 }
 
 /// Applies [`stabilisation`] to `state`. Returns `None` if a process outside `down` has crashed or
-/// has unflushed writes. No run is missed, because the search also reaches the flushed state.
+/// has unflushed writes. Skipping unflushed states is sound: the search reaches flushed ones too.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -97,8 +97,8 @@ pub fn start(
 }
 
 impl<'a> Runner<'a> {
-    /// With `is_symmetric`, the runner uses symmetry reduction, and a [`Round`] tracks which
-    /// processes have started an election. Otherwise it explores every permutation of each state.
+    /// If `is_symmetric` is false, the runner explores every permutation of each state. If true, it
+    /// uses symmetry reduction, and a [`Round`] tracks which processes have started an election.
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         let steps = Steps {
             deliveries: Deliveries::new(goals, is_symmetric),
@@ -125,8 +125,8 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// Stabilises `tuple` (a state without its messages) once for each set of processes that may
-    /// stay down. Returns the resulting states, but may omit those that an earlier call returned.
+    /// Returns the states just after the system stabilises in `tuple` (a state without messages).
+    /// Tries each tolerated set of crashed processes. May omit results of earlier calls.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -217,8 +217,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // Put all election timeouts in one fairness class. Processes take turns to start
-                // elections, but a `Round` of turns may skip a process.
+                // All election timeouts share one fairness class. `Round` makes processes take
+                // turns to start elections, but may skip a process that was unable to start one.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

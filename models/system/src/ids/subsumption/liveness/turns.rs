@@ -1,8 +1,8 @@
 //! Makes processes campaign in turn, without breaking symmetry.
 //!
-//! [`crate::ids::time`] gives turns in id order, skipping the processes that cannot campaign. That
-//! order is not symmetric, so a [`Round`] tracks only which processes have had a turn. This
-//! over-approximates the runs of every fixed order.
+//! [`crate::ids::time`] lets processes campaign in id order, and skips those that cannot. That
+//! order breaks symmetry, so a [`Round`] tracks only which processes have had a turn. This
+//! over-approximation includes the runs of every fixed order.
 
 use quorate::protocol::{Permute, ProcessId, ProcessSet};
 
@@ -10,14 +10,14 @@ use quorate::protocol::{Permute, ProcessId, ProcessSet};
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd, Permute)]
 pub struct Round {
     campaigned: ProcessSet,
-    /// The processes that could not campaign at some point in this round. Their turn may have been
-    /// skipped then, so the round can end before they campaign.
+    /// The processes that were unable to campaign at some point in this round. They may have missed
+    /// their turn, so the round can end without them.
     excused: ProcessSet,
 }
 
 impl Round {
-    /// Lists the possible values of `self` after `process` campaigns, in this round or a new one.
-    /// Returns none if it is not `process`'s turn. `able` holds the processes that can campaign.
+    /// Lists the possible rounds after `process` campaigns: this one continues, or a new one
+    /// starts. Empty if `process` must wait. `able` holds the processes that can campaign.
     pub fn after(self, process: ProcessId, able: ProcessSet, all: ProcessSet) -> Vec<Self> {
         let continued = |round: Self| {
             let campaigned = round.campaigned.iter().chain([process]).collect();

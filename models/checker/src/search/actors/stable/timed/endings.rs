@@ -6,23 +6,23 @@ use super::schedule::{self, Segment};
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// If a run keeps reaching new states, a report shows only `SHOWN_SEGMENTS` timeouts. If it does so
-/// by deliveries alone, the report shows only `SHOWN_STEPS` of those deliveries.
+/// A report truncates a run that keeps reaching new states. It shows `SHOWN_SEGMENTS` timeouts, or
+/// `SHOWN_STEPS` steps of an endless chain of deliveries.
 const SHOWN_SEGMENTS: usize = 12;
 const SHOWN_STEPS: usize = 40;
 
-/// Up to this limit, each new state adds only 1 to a path's size (`novelty`). The limits are for
-/// `[liveness, safety]`. The safety limit is lower, because the model's history may keep growing.
+/// `Walker::grown` measures state sizes only after a path has this many new states. The limits are
+/// for `[liveness, safety]`. The second is lower, because the model's history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
-/// Once `novelty` exceeds `COUNTED_MAX`, each new state adds its size plus this many bytes.
+/// The bytes that `Walker::grown` adds to the measured size of each state.
 const OVERHEAD: usize = 256;
-/// A path with a higher `novelty` is assumed to be infinite. Scales with the memory limit.
+/// A path is assumed infinite once its new states exceed this many bytes, scaled by memory limit.
 const NOVELTY_MAX: usize = 8 << 20;
 
-/// The steps after stabilisation, and the index at which the cycle begins, if there is one.
+/// The steps that a run takes once the system is synchronous, and the start of its cycle, if any.
 pub type Steps = (Vec<TimedEvent>, Option<usize>);
 
-/// Why the search ended early for a property.
+/// Why the check of a property ended early.
 #[derive(Clone)]
 pub enum Ending {
     /// A run violates the liveness property or its deadline. Holds `None` if the checker could not
@@ -42,8 +42,8 @@ pub enum Ending {
 }
 
 impl Walker<'_, '_> {
-    /// Rebuilds the first `count` edges of the run to `node`. Fails if the graph omits timers,
-    /// because its paths are then not real runs.
+    /// Rebuilds the first `count` edges of the run to `node`. Fails if the graph abstracts away
+    /// some timers (`omits_timers`), because its paths may then not be real runs.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
             true => Err(Ending::Unshown),
@@ -51,7 +51,7 @@ impl Walker<'_, '_> {
         }
     }
 
-    /// Appends the edges of a node.
+    /// Appends the outgoing edges of `node` to `edges`.
     pub fn expand(&mut self, node: Node, edges: &mut Vec<Edge>) -> Result<(), Ending> {
         if self.must_stop() {
             return Err(Ending::Limit);
@@ -81,9 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// Adds the state at `node` to `novelty`, the estimated size of the new states on the current
-    /// path. Fails if that size suggests an infinite state space. Callers skip a state if only its
-    /// clock zone is new, because there are finitely many zones.
+    /// `novelty` estimates the bytes of the new states on the current path. Returns that estimate
+    /// with `node` added, or fails if it suggests an infinite state space. A state does not count
+    /// as new if only its clock zone is new, because there are finitely many zones.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

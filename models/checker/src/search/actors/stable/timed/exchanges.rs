@@ -3,14 +3,14 @@
 //!
 //! # Partial-order reduction
 //!
-//! * **Claim:** exploring only one actor's enabled steps reaches every final state of the exchange.
-//!   Steps of different actors commute, so every run can be reordered to begin with one of these
-//!   steps: they are a *persistent set* (Godefroid, 1996).
-//! * **Condition:** the other actors cannot send this actor a message that overtakes those steps.
-//!   On an ordered link, a new message queues behind the current one, so an actor with a single
-//!   sender meets the condition.
-//! * **Check:** `Exchanges::merge` looks for such a message in every run that follows this actor's
-//!   first step. Those runs cover everything that the other actors can do without this actor.
+//! * **Claim:** from a state, the enabled steps of one actor, A, suffice to reach every final state
+//!   of the exchange. Steps of different actors commute, so every run can be reordered to begin
+//!   with one of A's steps. These steps are a *persistent set* (Godefroid, 1996).
+//! * **Condition:** no other actor can send A a message that arrives before those steps. On a FIFO
+//!   link, a new message queues behind those in flight, so A meets the condition if it has only one
+//!   sender.
+//! * **Check:** `Exchanges::merge` looks for such a message in every run that follows A's first
+//!   step. Those runs cover everything that the other actors can do without A.
 //!
 //! The reduction skips intermediate states, so it never applies to leads-to properties or
 //! invariants. For an eventually-always property, it applies once the goal has been false in this
@@ -34,12 +34,12 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::synchronous::{Mask, each};
 
-/// The id of a stored state. A search stores only its first state and its final, quiescent states.
+/// The id of a stored state. Only the start state and the quiescent states of a search are stored.
 pub type State = u32;
 
-/// A state is encoded as integers (`words`): first the local states, history and crashed actors,
-/// then three parts at these offsets. `WATCH` is the liveness property's status. `SET` identifies
-/// the list of timers set so far. `NETWORK` begins the envelopes, in `Exchanges::sort` order.
+/// Offsets into an encoded state (`words`), counted from the end of its local states, history and
+/// crashed actors. `WATCH` holds the liveness property's status. `SET` holds the id of the list of
+/// timers started so far. The messages in flight start at `NETWORK`, in `Exchanges::sort` order.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -47,7 +47,7 @@ const NETWORK: usize = 2;
 /// The search looks for a cycle at this depth, and at each higher power of two.
 const CYCLE_DEPTH_MIN: usize = 128;
 
-/// The id that stands for the client's timer in a list of timeouts.
+/// The timer id of the client's retry timer.
 pub const CLIENT: Id = NONE;
 
 /// Why the search stopped before finding all quiescent states.
@@ -87,8 +87,8 @@ fn link(actors: usize, sender: usize, receiver: usize) -> Links {
 /// The combined result of all runs from one state to quiescence.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which at least one run sends a message. Only the partial-order reduction needs
-    /// them, so a safety search leaves this empty.
+    /// The links on which at least one run sends a message. Empty when checking safety, because
+    /// only the partial-order reduction reads this field.
     links: Links,
     /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
     ends: u32,
@@ -98,7 +98,7 @@ struct Summary {
 struct Frame {
     state: Fingerprint,
     result: Summary,
-    /// The summary of the last successor searched, as an index into `summaries`.
+    /// The index in `Exchanges::summaries` of the most recently searched successor's `Summary`.
     last: u32,
     /// The offsets at which this frame's data begin in the `words` and `events` stacks.
     words: usize,
@@ -111,7 +111,7 @@ struct Frame {
 pub struct Exchanges {
     /// The interned states. To save memory, each refers to its `Configuration` by id.
     kept: Lists,
-    /// Interned, sorted lists of final states.
+    /// Interned, sorted lists of quiescent states.
     pub ends: Lists,
     /// Maps the fingerprint of a state to the index of its summary.
     memo: Memo,
@@ -122,9 +122,9 @@ pub struct Exchanges {
     words: Vec<Id>,
     /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
     events: Vec<Event>,
-    /// Whether a known run is being rebuilt. Limits do not apply during the rebuild.
+    /// True while the steps of a known run are reconstructed. Time and memory limits are then off.
     pub is_replaying: bool,
-    /// The liveness properties whose goal was required but false in some visited state.
+    /// The liveness properties that were waiting for their goal in some visited state.
     pub due: Mask,
 }
 
@@ -162,8 +162,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
         }
     }
     if events.len() > first + 1 && may_reduce(all, words) {
-        // Count how many of the events each actor sent and receives, in 4-bit counters. An overflow
-        // is harmless, because the counts only guide the order of the search.
+        // Count the events per sender and per receiver, in 4-bit counters. An overflow is harmless,
+        // because the counts only guide the order of the search.
         let shift = |actor: usize| actor % 16 * 4;
         let sender = |it: &Event| {
             if let Input::Deliver(id) = it.1 {
@@ -177,8 +177,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // Try the receivers of a broadcast first. They rarely hear from a second sender, so their
-        // deliveries usually form a persistent set.
+        // Try the receivers of a broadcast first. Such a receiver rarely has a second sender, so
+        // the partial-order reduction can usually skip the other actors.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -210,8 +210,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Returns a liveness property's status after a step to `configuration`, given its status
-    /// `before`. Adds the property to `self.due` if the property is now waiting for its goal.
+    /// Updates `before`, a liveness property's status, for a step to `configuration`. Adds the
+    /// property to `self.due` if the property is now waiting for its goal.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -225,7 +225,7 @@ impl Exchanges {
         watch
     }
 
-    /// Encodes the state from which a search begins. The timers in `set` count as just started.
+    /// Encodes the start state of a search. `set` lists the timers that have just been started.
     pub fn begin(
         &mut self,
         all: &mut Configurations,
@@ -251,8 +251,8 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the encoded state `words`. Returns the links on which it sends, and the
-    /// newly violated step properties. A client request can be delivered without being in flight.
+    /// Applies `event` to the encoded state `words`. Returns the links on which the step sends, and
+    /// the step properties that it newly violates. A client's request need not be in the network.
     #[inline]
     fn step(
         &mut self,
@@ -437,9 +437,9 @@ impl Exchanges {
         })
     }
 
-    /// Returns the quiescent states that can follow `causes`, as an index into `self.ends`.
-    /// `causes` is either one timeout or a client's requests. Requests arrive in any order, and the
-    /// network drains after each one.
+    /// Applies `causes` to `from`, and returns the reachable quiescent states as an index into
+    /// `self.ends`. `causes` holds one timeout, a client's requests, or nothing. Requests arrive in
+    /// every order, and the network drains after each one.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_>,
@@ -467,8 +467,8 @@ impl Exchanges {
 
     /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `unused` holds the undelivered requests, and `needed` holds those that must still be
-    /// delivered. A request leaves `needed` once a state would ignore it: it may have arrived then.
+    /// `unused` holds the undelivered requests. `needed` is the subset that must still be
+    /// delivered. A request becomes optional once it could have arrived with no effect.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -509,8 +509,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds a path from `from` to `end`. [`Self::ends_after`] must have found `end` for the
-    /// same `from` and `causes`. The delay is `Some(0)` for each of `causes`, and `None` otherwise.
+    /// Rebuilds a path from `from` to `end`, which must be a result of [`Self::ends_after`] for
+    /// `from` and `causes`. Events from `causes` get the delay `Some(0)`. Other events get `None`.
     pub fn way(
         &mut self,
         context: &mut Context<'_>,

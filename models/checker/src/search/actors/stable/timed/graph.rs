@@ -4,9 +4,9 @@
 //!
 //! # Free timers
 //!
-//! A timer is *idle* if its timeout and the resulting deliveries have no effect except to restart
-//! it. At stabilisation, a timer's remaining time is arbitrary. While the timer is idle, that time
-//! stays arbitrary and independent of the other timers. Such a timer is *free*, and zones omit it.
+//! A timer is *idle* if firing it and delivering the resulting messages only restarts the timer. At
+//! stabilisation, each timer is *free*: its remaining time is arbitrary and independent of other
+//! timers. A timer stays free while it is idle and no other step sets it. Zones omit free timers.
 //! Otherwise, five polling timers would need 120 zones, one for each order in which they can fire.
 //!
 //! # Symmetry
@@ -42,10 +42,10 @@ pub struct Edge {
     /// in flight at stabilisation.
     timer: u32,
     end: State,
-    /// True if the run is waiting for the liveness goal at the timeout or during the deliveries.
+    /// True if the liveness goal is pending at some point on this edge, including its source node.
     pub is_due: bool,
-    /// For "P leads to Q", true if one wait for Q starts before this edge and lasts beyond it.
-    /// Always true for other properties.
+    /// For "P leads to Q", true if Q is pending before, throughout and after this edge. Always true
+    /// for other kinds of property.
     pub continues: bool,
 }
 
@@ -69,18 +69,18 @@ pub struct Shared {
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. A start node (`Walker::start`) holds the state at stabilisation,
-/// including the messages in flight. Every other node is `(configuration, zone, is_open)`: the
-/// actors' states, the bounds on their timers, and whether "P leads to Q" is waiting for Q.
+/// The zone graph of one property. A node made by `Walker::start` holds the state at stabilisation,
+/// including the messages in flight. Every other node holds the actors' states, the bounds on their
+/// timers, and a flag `is_open`. For "P leads to Q", the flag means that P held and Q is pending.
 pub struct Graph {
     pub goal: Goal,
-    /// If true, zones omit free timers (see the module's docs), and symmetry reduction is also on.
-    /// A path in the graph is then not a run of the model.
+    /// Enables two reductions: symmetry, and the omission of free timers (see the module's docs).
+    /// With these reductions, a path in the graph is not a run of the model.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// Caches the id of the list of pending timers (a `Shape`), indexed by `Configuration`.
+    /// For each `Configuration`, the cached id of its `Shape` (its list of pending timers).
     shapes: Vec<Option<u32>>,
 }
 
@@ -114,7 +114,7 @@ impl Graph {
         node
     }
 
-    /// Interns a node that has no parent and is not waiting for the goal of a leads-to property.
+    /// Interns the node `(configuration, zone, is_open = false)`, without a parent.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
@@ -184,7 +184,7 @@ impl<'b> Walker<'_, 'b> {
         (self.graph.parts(node)).map_or(0, |(_, zone, _)| self.shared.zones.get(zone).wait())
     }
 
-    /// Whether the run is waiting for the liveness goal while time passes in `node`.
+    /// True if the liveness goal is pending (required, but not yet reached) in `node`.
     pub fn is_due(&self, node: Node) -> bool {
         let (all, goal) = (&self.context.configurations, &self.graph.goal);
         (self.graph.parts(node)).is_ok_and(|(configuration, _, is_open)| match goal.kind {
@@ -213,9 +213,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Returns the encoded state in which timer `id` expires, and the events that the expiry
-    /// causes. For `CLIENT`, the events are the client's requests. For an actor's timer, the event
-    /// is its timeout. If the model's `due` guard is false, the timer restarts with no event.
+    /// Returns the encoded state in which timer `id` expires, and the resulting events. The
+    /// `CLIENT` timer yields the client's requests. An actor's timer yields a timeout if its `due`
+    /// guard is true. Otherwise that timer restarts and yields no event.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -254,8 +254,8 @@ impl<'b> Walker<'_, 'b> {
             self.shared
                 .exchanges
                 .watched(self.context.configurations, configuration, watch);
-        // Each property has its own client, but their retry timers share the id `CLIENT`. Subtract
-        // the property's index to keep the cache keys distinct.
+        // Each liveness property can have its own client, and every client's retry timer has the id
+        // `CLIENT`. Subtract the property's index to keep the cache keys distinct.
         let key = (
             configuration,
             id - Id::from(id == CLIENT) * watch.property as Id,
@@ -283,8 +283,8 @@ impl<'b> Walker<'_, 'b> {
             .get(self.shared.exchanges.set(end))
     }
 
-    /// True if firing timer `id` and delivering all resulting messages has no effect except to
-    /// restart the timer. Endless deliveries give `false` here, and `Self::edges` reports them.
+    /// True if firing timer `id` and delivering the resulting messages only restarts the timer.
+    /// False if the deliveries never end. `Self::edges` reports that error.
     fn is_idle(&mut self, from @ (configuration, is_open): (Configuration, bool), id: Id) -> bool {
         let goals = self.context.configurations.goals(configuration);
         let same = (
@@ -298,8 +298,8 @@ impl<'b> Walker<'_, 'b> {
 
     /// Returns a bit mask of the timers that the next zone can omit (see "Free timers" above).
     ///
-    /// A timer is never free if it was just set or is in `zone` (`is_bound`). Such a timer may be
-    /// unable to fire here, so calling `is_idle` on it could explore unreachable states.
+    /// `is_bound` excludes the timers that were just set or that `zone` already tracks. They may be
+    /// unable to fire here, so calling `is_idle` on them could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -364,8 +364,8 @@ impl<'b> Walker<'_, 'b> {
             shape,
             set,
             free,
-            // `DeliveriesEnd` has no waiting time to measure, so always restart the measurement.
-            // Tracking the time would only create more zones.
+            // Resets the clock that measures the wait for the goal. `DeliveriesEnd` always resets
+            // this clock, because it measures no wait and a running clock would add zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);

@@ -1,9 +1,9 @@
 //! Decides one liveness property on the zone graph, and finds the worst-case time to its goal.
 //!
 //! An edge is *due* if a run that takes it is waiting for the goal. A cycle with a due edge is a
-//! violation. Without such a cycle, the worst-case time is that of the longest path to a due edge
-//! (unbounded if the path can include a cycle). For a leads-to property, a path continues only
-//! while the goal is triggered and unmet. Where a path ends, the next node becomes a search root.
+//! violation. Without such a cycle, the longest path to a due edge gives the worst-case time
+//! (unbounded if the path can include a cycle). A leads-to property is timed from its trigger to
+//! its goal. Edges outside that interval are cut, and their targets become new search roots.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -18,7 +18,7 @@ use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 
-/// The most timeouts that a reported deadline violation may have. Scales with the memory limit.
+/// The maximum number of timeouts in a counterexample to a deadline. Scales with the memory limit.
 const LATE_RUN_MAX: usize = 250_000;
 
 /// The value of `longest` for a node from which no run ever has to wait for the goal.
@@ -35,19 +35,19 @@ pub struct Results {
 #[derive(Default)]
 struct Labels {
     reachability: Reachability,
-    /// Whether the search has visited each `Configuration` (a node without its clock zone).
+    /// Indexed by `Configuration`: true if the search has visited a node with that configuration.
     is_entered: Vec<bool>,
-    /// For each node, the worst-case ticks to the goal, counted from the latest time at which a run
-    /// can enter the node. [`UNBOUNDED`] until Tarjan's algorithm has finished the node.
+    /// For each node, the worst-case ticks to the goal, assuming that a run enters the node as late
+    /// as possible. The value is [`UNBOUNDED`] until the node's SCC is complete.
     longest: Vec<i64>,
 }
 
 struct Judge<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The search roots still to visit, each with the size of the path to it (`Walker::grown`).
+    /// The roots still to visit, each with the estimated size of the states that lead to it.
     roots: VecDeque<(Node, usize)>,
-    /// For each node on the current path, its latest arrival time and the size of the path to it.
+    /// For each node on the DFS stack, its maximum arrival time and a size estimate as in `roots`.
     way: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.

@@ -3,7 +3,7 @@
 
 use crate::search::fingerprint::Fingerprint;
 
-/// A soft limit of 64 MiB. The cache exceeds it only if a single call of `ends_of` needs more.
+/// A soft limit of 64 MiB. The cache exceeds it only if the search from one state needs more.
 const BUCKETS_MAX: usize = 1 << 20;
 const WAYS: usize = 4;
 
@@ -15,7 +15,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// Counts all insertions. `recent` counts only the insertions since `ends_of` was last called.
+    /// The total number of insertions. `recent` is the same count, but `ends_of` resets it.
     inserted: usize,
     pub recent: usize,
 }

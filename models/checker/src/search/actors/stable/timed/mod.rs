@@ -2,10 +2,10 @@
 //! [`PartialSynchrony`](crate::PartialSynchrony), and omits the model's history from its states.
 //! `docs/evidence/reductions.md` describes its limits.
 //!
-//! A state is *bad* if the goal is required there but false. A cycle through a bad state is a
-//! violation. Otherwise the worst-case time to reach the goal is the longest path to a bad state.
-//! That time is unbounded if some cycle leads to a bad state. The search assumes no fairness, so
-//! symmetry reduction preserves cycles and worst-case times.
+//! A state is *bad* if the goal should hold there but does not. A cycle through a bad state is a
+//! violation. Without such a cycle, the longest path to a bad state gives the worst-case time to
+//! the goal. That time is unbounded if some cycle leads to a bad state. Symmetry reduction
+//! preserves cycles and worst-case times, because the search assumes no fairness.
 //!
 //! | module | job |
 //! | --- | --- |
@@ -13,11 +13,11 @@
 //! | `zones` | computes which timer can fire next, and how late |
 //! | `graph` | combines deliveries and timeouts for one property |
 //! | `reachability` | finds the nodes after which the goal stays true |
-//! | `judge` | finds violations and the worst case in that graph |
+//! | `judge` | finds violations and the worst-case time to the goal |
 //! | `endings`, `schedule` | rebuild a run, and assign times to its steps |
 //!
-//! For `safety_after_stabilisation`, a second graph keeps the history and the states of the actors
-//! that are down. It evaluates the invariants in every state, including those between timeouts.
+//! `safety_after_stabilisation` uses a second graph, which keeps the history and each crashed
+//! actor's state. Invariants are evaluated in every state, including those between timeouts.
 
 use super::Context;
 use super::configurations::Configuration;
@@ -56,13 +56,14 @@ pub struct Start {
     pub configuration: Configuration,
     /// The envelopes in flight.
     pub network: Vec<Id>,
-    /// The properties to check. `open` has the properties that are already waiting for their goal.
+    /// The properties to check from this state.
     pub properties: Mask,
+    /// The properties that are already waiting for their goal.
     pub open: Mask,
 }
 
-/// The search state for one property. With state-space reductions, the paths in `graph` are not
-/// real runs. To report a run, the search restarts from that run's first state without reductions.
+/// The search state for one property. A path in a reduced `graph` is not a real run. To report a
+/// run, the search is therefore repeated from the same `Start` without reductions.
 struct Property {
     graph: Graph,
     results: Results,
@@ -74,7 +75,7 @@ struct Property {
 pub struct Timed {
     shared: Shared,
     properties: Vec<Property>,
-    /// The runs that violate state or step properties, each with the mask of those properties.
+    /// The runs that violate safety properties. Each `Mask` holds the violated properties.
     violations: Vec<(Mask, Goal, Steps, Start)>,
     /// Whether a violation has ended the whole search.
     is_over: bool,
@@ -126,7 +127,7 @@ impl Property {
     fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_>, start: &Start) {
         let search = |walker: Walker<'_, '_>, node| judge::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
-            // On a tie, prefer the lower `origin`, because the path to it is usually shorter.
+            // On a tie, prefer the state found earlier (lower `origin`): its run is often shorter.
             Ok((time, _))
                 if time > NEVER
                     && self
@@ -192,8 +193,8 @@ impl Timed {
                 it.visit(&mut self.shared, context, start);
             }
             self.is_over = it.is_violated() && it.graph.goal.ends_search;
-            // `expected` is false if the property is meant to be violated. The check can then still
-            // pass, so keep searching the remaining runs, but only for endless deliveries.
+            // An expected violation does not fail the check, but an infinite sequence of deliveries
+            // would. Keep searching the remaining runs for such a sequence only.
             if it.is_violated() && !it.graph.goal.expected {
                 let goal = it.graph.goal.never_due();
                 self.properties.push(Property::new(goal, true));
@@ -205,7 +206,7 @@ impl Timed {
         (self.properties.iter()).filter_map(|it| Some((it, it.ending.as_ref()?)))
     }
 
-    /// Whether any search stopped at a resource limit or at an unsupported timer duration.
+    /// True if some search hit a resource limit or met an unsupported timer duration.
     pub fn has_reached_limit(&self) -> bool {
         self.endings().any(|(_, it)| matches!(it.0, Ending::Limit))
     }
@@ -230,14 +231,15 @@ impl Timed {
             })
     }
 
-    /// Discards the `violations` and the `ending`s found on runs whose stabilisation point
-    /// satisfies `is_it`. The search must not be resumed afterwards.
+    /// Discards each violation and each property's `ending` if `is_it` returns true for its
+    /// `Start::origin`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
-    /// A sort key for the longest time to reach the property's goal. `None` if no run had to wait.
+    /// The longest wait for the goal, in ticks, or `None` if no run waited. Use it only for
+    /// comparisons, because a wait of zero ticks may be returned as `NEVER`.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -247,8 +249,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// Returns a property's result. Set `is_complete` if every stabilisation point has been
-    /// searched. Only then does the result include the worst-case time to reach a liveness goal.
+    /// Returns a property's result. `is_complete` means that every `Start` has been visited. Only
+    /// then does the result include the worst-case time to reach a liveness goal.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,

@@ -1,6 +1,6 @@
-//! Finds the *settled* nodes, from which no run reaches a state with a pending liveness goal. A
-//! goal is pending if it is required but false. A node pairs a *configuration* (a state without
-//! clock values) with a clock zone, as in timed automata.
+//! Finds the nodes from which no run ever has to wait for the liveness goal. Such a node is called
+//! *settled*. A node pairs a *configuration* (a state without clock values) with a clock zone, as
+//! in timed automata.
 //!
 //! This is a reachability question, so the search can skip a zone that is included in another.
 //! Timers that drift apart slowly would otherwise need a zone for each offset. A safety check has
@@ -16,16 +16,16 @@ use super::graph::{Graph, Walker};
 use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 
-/// `is_settled` tries `settles_by_hulls` once this many clock zones share one discrete state.
-/// Before each retry, the number of expanded nodes must double.
+/// Once a discrete state has this many clock zones, the search tries to over-approximate zones by
+/// their convex hulls. After a failure, it retries when the number of expanded nodes has doubled.
 const HULLS_FROM: usize = 64;
-/// `settles_by_hulls` may compute this many convex hulls per node that `is_settled` has expanded.
+/// The budget of `settles_by_hulls`, in convex hulls per node that the exact search has expanded.
 const HULLS_PER_NODE: usize = 16;
 
-/// `(configuration id, zone id, parent)`, where `parent` is an index into `expanded`.
+/// An expanded node: `(discrete state id, clock zone id, index of the parent node)`.
 type Expanded = (u32, u32, Option<usize>);
 
-/// Caches the results of `is_settled`, as lists of clock zones indexed by configuration id.
+/// Caches the results of `is_settled`. Both fields map a discrete state's id to clock zone ids.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,
@@ -33,8 +33,8 @@ pub struct Reachability {
 }
 
 impl Reachability {
-    /// True if the liveness goal is never pending in any run from `root`. `novelty` measures the
-    /// new states on the path to `root`. A high value suggests an infinite state space.
+    /// True if no run from `root` ever has to wait for the liveness goal. `novelty` estimates the
+    /// total size of the new states on the path to `root`, to detect an infinite state space.
     pub fn is_settled(
         &mut self,
         walker: &mut Walker<'_, '_>,
@@ -75,8 +75,8 @@ impl Reachability {
             if edges.iter().any(|it| it.is_due) {
                 break own;
             }
-            // If only the clock zone is new, go breadth-first, which finds larger zones sooner.
-            // Otherwise go depth-first, to detect an infinite state space early.
+            // Visit a new discrete state depth-first, to detect an infinite state space early.
+            // Visit a known one breadth-first, which finds its larger clock zones sooner.
             for edge in edges.drain(..) {
                 match walker
                     .graph
@@ -108,11 +108,11 @@ impl Reachability {
         Ok(false)
     }
 
-    /// Tries to prove that the liveness goal is never pending in any run from the nodes in `open`.
+    /// Tries to prove that no run from the nodes in `open` ever has to wait for the liveness goal.
     /// Zones with the same discrete state and timers are over-approximated by their convex hull.
     ///
-    /// Each timeout that a hull enables must also be enabled in `expanded`, because only those
-    /// timeouts are known not to make the goal pending.
+    /// The proof fails if a hull enables a timeout that no node in `expanded` enables. Such a
+    /// timeout is unexplored, so it might make the goal false.
     fn settles_by_hulls(
         &mut self,
         walker: &mut Walker<'_, '_>,

@@ -35,8 +35,8 @@ fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     of_segments.collect()
 }
 
-/// Schedules each segment as late as possible, using Bellman-Ford. Time 0 is at the last segment
-/// whose `restarts` flag is true, or else at the first segment.
+/// Schedules each segment as late as possible, using Bellman-Ford. Times are relative to the last
+/// segment that has `restarts` set, or to the first segment if none has.
 fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();

@@ -39,8 +39,8 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs `self` into one integer. [`Status::Left`] (the goal has been false) never changes, so
-    /// it is packed without `property`. Different properties can then share cached states.
+    /// Packs `self` into one integer. Omits `property` if the status is [`Status::Left`], because
+    /// no step can change that status. Different properties can then share cached states.
     pub fn word(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

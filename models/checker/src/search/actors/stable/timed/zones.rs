@@ -22,8 +22,8 @@ pub struct Zone {
     pub shape: Shape,
     /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
-    /// `latest[i]` is `max(time(i)) - max(time(0))`. For "P leads to Q", times are measured from
-    /// the start of the wait for Q. For other properties, they are measured from stabilisation.
+    /// `latest[i]` is `max(time(i)) - max(time(0))`. Time is measured from stabilisation, except
+    /// that "P leads to Q" measures it from the moment at which the run starts waiting for Q.
     latest: Vec<i64>,
 }
 
@@ -40,8 +40,8 @@ impl Zone {
         self.bounds[row * self.latest.len() + column]
     }
 
-    /// Returns this zone's share of the worst-case latency, in ticks: its maximum exit time minus
-    /// its maximum entry time. The result does not depend on which timer fires.
+    /// The ticks that this zone adds to the worst-case latency: the latest time at which a run can
+    /// leave the zone, minus the latest time at which it can enter. It is the same for all timers.
     pub fn wait(&self) -> i64 {
         self.latest[1..].iter().copied().min().unwrap_or(0)
     }
@@ -83,8 +83,8 @@ impl Zone {
         })
     }
 
-    /// Builds a zone for the timers in `shape`, after time advances to `time(now)`. `kept` maps a
-    /// timer to `Ok(its row in self)` if its expiry is unchanged, or else to `Err(remaining time)`.
+    /// Builds the zone for `shape`, with position `now` as the new present. For each timer, `kept`
+    /// returns `Ok(old position)` to keep its expiry, or `Err(remaining time)` to set a new one.
     fn moved(
         &self,
         now: usize,
@@ -122,9 +122,9 @@ pub struct Firing {
     pub fired: Option<(u32, u32)>,
     /// The id of the `Shape` that lists the timers pending after the step.
     pub shape: u32,
-    /// The id of the list of timers that the step starts or restarts.
+    /// The timers that the step starts or restarts, as the id of an interned list.
     pub set: u32,
-    /// A bit for each pending timer that the new zone omits: see "Free timers" in `graph`.
+    /// A mask of the pending timers whose expiry is not tracked: see "Free timers" in `graph`.
     pub free: u64,
     /// Whether the measurement of worst-case latency restarts at this step.
     pub restarts: bool,
@@ -155,8 +155,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. `shape` identifies a
-    /// list of timers, which must contain all of `images`. The copy follows that list's order.
+    /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. The copy orders its
+    /// timers as the list `shape` does. That list must contain every id in `images`.
     pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
         let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
@@ -175,8 +175,8 @@ impl Zones {
         }
     }
 
-    /// Returns the smallest zone that includes `one` and `other`, which must have the same timers.
-    /// In the result, `Zone::latest` measures time from the present.
+    /// Returns the smallest zone that includes `one` and `other`. Both must have the same timers.
+    /// The result restarts the latency measurement (`Zone::latest`).
     pub fn hull(&mut self, one: u32, other: u32) -> u32 {
         let [one, other] = [one, other].map(|it| self.get(it));
         let bounds = Vec::from_iter(
@@ -201,8 +201,8 @@ impl Zones {
         intern((&mut self.shapes, &mut self.shape_numbers), shape)
     }
 
-    /// Returns the zone after `firing`. `set` must be the list with id [`Firing::set`]: the timers
-    /// that the step starts. If the timer that fired is pending again, `set` must include it.
+    /// Returns the zone after `firing`. `set` is the list that [`Firing::set`] refers to. It must
+    /// include the fired timer if that timer is pending again after the step.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
