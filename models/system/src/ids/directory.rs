@@ -52,7 +52,7 @@ fn newer<R>(all: &boxcar::Vec<R>, id: Id) -> &R {
     &all[id as usize]
 }
 
-/// An empty directory, for callers that have none of their own. Look-ups fall back to `Tables`.
+/// A `Directory` that caches nothing, so every look-up reads the shared tables.
 pub static EMPTY: Directory<'static> = Directory::new();
 
 impl<'a> Directory<'a> {

@@ -36,7 +36,7 @@ pub enum Fault {
 /// delivered message in that list.
 #[derive(Default)]
 pub struct Probed {
-    /// The receiver's replies in order, except those that the network always loses.
+    /// The receiver's replies in order, except those marked `is_lost`.
     pub answers: Vec<(usize, Id)>,
     /// The first message that changes the process, or makes it panic.
     pub fault: Option<(usize, Fault)>,

@@ -33,8 +33,8 @@ pub struct Array {
     /// The combinations whose features occur in one run only if the base instance's bounds are
     /// raised. Each entry's `size` selects the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations for which no single run uses all the features. An exhaustive search proved
-    /// this at each instance size.
+    /// The combinations whose features never occur together in one run. The search was exhaustive
+    /// at each size that the generator tries.
     pub apart: Vec<Combination>,
     /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,

@@ -129,7 +129,7 @@ pub enum PhasedAction<T> {
     Timed {
         /// The time that passes.
         after: Duration,
-        /// The timeout or the delivery.
+        /// The timeout, or the delivery of the client's request.
         action: T,
     },
     /// Time passes without a timeout.

@@ -90,7 +90,7 @@ impl Recorder {
         own
     }
 
-    /// Merges in another thread's `is_inert` flags, and notes that `effects` occurred in `round`.
+    /// Copies the no-op flags of `other`, and notes that `effects` occurred in `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
         self.is_inert.extend(other.is_inert);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
