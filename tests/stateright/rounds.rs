@@ -1,6 +1,7 @@
 //! The search by rounds, compared with the search by subsumption.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
 use itertools::{Itertools, iproduct};
@@ -314,6 +315,52 @@ fn a_search_that_a_limit_stops_says_what_holds_for_the_finished_rounds() {
             "No run violates it while all actors are in round 4 or below."
         )
     );
+}
+
+/// Sends message 0 in round 0, and then message 1 in each of 50 steps of round 1.
+fn counting() -> Scripts {
+    lossy([script(&[
+        (0, Start, &[Set(0)]),
+        (0, Timer(0), &[Become(1), Send(1, 0), Set(0)]),
+        (ANY, Timer(0), &[Increment, Send(1, 1), Set(0)]),
+        (51, Timer(0), &[]),
+    ])])
+}
+
+fn in_two_rounds(model: Scripts) -> ModelCheck<PartialSynchrony<Scripted, (), BTreeSet<u8>>> {
+    let check = noting(model, &Seen::default()).partial_synchrony();
+    check
+        .rounds(|own| (*own > 1).into(), |own| *own)
+        .by_rounds()
+}
+
+#[test]
+fn a_stopped_search_does_not_check_the_histories_of_its_unfinished_round() {
+    static LONGEST: AtomicUsize = AtomicUsize::new(0);
+    let model = counting().record_msg_out(|_, all, it| {
+        if *it.msg == 0 {
+            LONGEST.fetch_max(all.len(), SeqCst);
+        }
+        Some(all | &[all.len() as u8].into())
+    });
+    let report = in_two_rounds(model).state_limit(20).check();
+    assert!(property(&report, "noted").reason[0].ends_with("in round 0 or below."));
+    assert_eq!(LONGEST.load(SeqCst), 1);
+}
+
+#[test]
+fn an_interrupt_stops_the_check_of_the_histories_and_nothing_passes() {
+    static INTERRUPT: AtomicBool = AtomicBool::new(false);
+    // Only the final check records message 0 in a long history.
+    let model = counting().record_msg_out(|_, all, it| {
+        INTERRUPT.fetch_or(*it.msg == 0 && all.len() > 40, SeqCst);
+        Some(all | &[all.len() as u8].into())
+    });
+    let mut settings = Settings::default();
+    settings.options.interrupt = Some(&INTERRUPT);
+    let about = ("", String::new(), ().into());
+    let report = in_two_rounds(model).check_with(about, Engine::Quorate, &settings);
+    assert_eq!(property(&report, "noted").holds, None);
 }
 
 #[test]

@@ -120,9 +120,15 @@ pub trait IdModel: Send {
     fn recorded(&mut self, history: Id, record: Record) -> Id;
     /// Whether `record` would change any of the histories interned so far.
     fn changes_some_history(&self, record: Record) -> bool;
-    /// Applies each list of updates to each interned history, giving `result[list][history]`. An
-    /// entry is `None` if the updated history has not been interned.
-    fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>>;
+    /// The number of histories interned so far.
+    fn histories(&self) -> usize;
+    /// Applies each list of updates to the first `count` interned histories, giving
+    /// `result[list][history]`. An entry is `None` if the updated history is not among them.
+    fn known_histories_after(
+        &self,
+        lists: &mut dyn Iterator<Item = &[Record]>,
+        count: usize,
+    ) -> Vec<Vec<Option<Id>>>;
     fn renamed(&mut self, part: Part, id: Id, by: &Generator) -> Id;
 
     /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.

@@ -308,13 +308,21 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
             .any(|it| self.changed(it, record).is_some())
     }
 
-    fn known_histories_after(&self, lists: &[&[Record]]) -> Vec<Vec<Option<Id>>> {
+    fn histories(&self) -> usize {
+        self.parts.histories.values().count()
+    }
+
+    fn known_histories_after(
+        &self,
+        lists: &mut dyn Iterator<Item = &[Record]>,
+        count: usize,
+    ) -> Vec<Vec<Option<Id>>> {
         let (all, hasher, mut ids) = (
             &self.parts.histories,
             RandomState::default(),
             HashTable::new(),
         );
-        for (id, history) in (0..).zip(all.values()) {
+        for (id, history) in (0..).zip(all.values().take(count)) {
             ids.insert_unique(hasher.hash_one(history), id, |id| {
                 hasher.hash_one(all.get(*id))
             });
@@ -329,10 +337,9 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
             })
         };
         lists
-            .iter()
             .map(|records| {
                 (0..)
-                    .zip(all.values())
+                    .zip(all.values().take(count))
                     .map(|it| after(records, it))
                     .collect()
             })

@@ -127,6 +127,8 @@ pub struct Pass<'a> {
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
+    /// The number of histories that had been interned when the last round finished.
+    histories: usize,
     /// The properties whose suspected example or counterexample was not reproduced in the model.
     unconfirmed: Mask,
     /// For each property, the number of calls to `confirm` in this round.
@@ -151,6 +153,7 @@ impl<'a> Pass<'a> {
             pool,
             recorder,
             layers,
+            histories: 0,
             unconfirmed: 0,
             suspects: [0; _],
         }
@@ -165,19 +168,13 @@ impl<'a> Pass<'a> {
             .finished
             .filter(|_| clear != 0 && !matches!(end, End::Found))
         {
-            if !self.recorder.is_affordable(
-                self.pool.histories(),
-                self.monitor,
-                end != End::Exhausted,
-            ) {
+            if !self.check_histories(workers, end != End::Exhausted)? {
                 self.results.finished = None;
-                return Ok(if end == End::Exhausted {
-                    End::Memory
-                } else {
-                    end
+                return Ok(match end {
+                    End::Exhausted => self.limit().unwrap_or(End::Memory),
+                    _ => end,
                 });
             }
-            self.recorder.check_commutation(workers)?;
             let partial = |it| {
                 Finding::Open(
                     format!("No run {it} it while all actors are in round {round} or below."),
@@ -195,6 +192,20 @@ impl<'a> Pass<'a> {
             }
         }
         Ok(end)
+    }
+
+    /// Checks that the finished rounds' history updates commute. Returns `Ok(false)` if a limit
+    /// prevents that. If the search `has_stopped` at a limit, only a short check is attempted.
+    fn check_histories(&self, workers: &mut [Worker], has_stopped: bool) -> Result<bool, Declined> {
+        let (monitor, histories) = (self.monitor, self.histories);
+        if !self.recorder.is_affordable(histories, monitor, has_stopped) {
+            return Ok(false);
+        }
+        monitor.enter(self.results.progress, "checking the histories".to_owned());
+        self.recorder.check_commutation(workers, histories, &|| {
+            monitor.count(histories);
+            has_stopped || monitor.limit(0, 0).is_none()
+        })
     }
 
     fn search_rounds(&mut self, workers: &mut [Worker]) -> Result<End, Declined> {
@@ -231,6 +242,7 @@ impl<'a> Pass<'a> {
             let next = pending.first().copied();
             if next.is_none() || next > searched {
                 self.results.finished = self.results.finished.max(searched);
+                self.histories = self.own.cache.model.histories();
             }
             let Some(round) = next else {
                 return Ok(End::Exhausted);

@@ -76,10 +76,6 @@ impl Pool {
             .collect()
     }
 
-    pub fn histories(&self) -> usize {
-        self.reached[Part::History as usize].len()
-    }
-
     fn by_receiver(&self, cache: &Cache, is_wanted: impl Fn([Sent; 2]) -> bool) -> Vec<Vec<Id>> {
         let mut inboxes = vec![Vec::new(); locals(cache.model.initial().0).len()];
         let wanted = self

@@ -126,7 +126,14 @@ impl Recorder {
             && (!has_stopped || pairs <= QUICK_PAIRS_MAX)
     }
 
-    pub fn check_commutation(&self, workers: &mut [Worker]) -> Result<(), Declined> {
+    /// Checks the condition on the first `histories` interned histories. Returns `Ok(false)` if
+    /// `may_continue` has stopped the check.
+    pub fn check_commutation(
+        &self,
+        workers: &mut [Worker],
+        histories: usize,
+        may_continue: &(dyn Fn() -> bool + Sync),
+    ) -> Result<bool, Declined> {
         workers.iter_mut().for_each(|it| it.cache.update());
         let model = &workers[0].cache.model;
         let hashes = |effect: &Effect| {
@@ -144,14 +151,25 @@ impl Recorder {
             .collect_vec();
         let size = effects.len().div_ceil(workers.len()).max(1);
         let tables = map_chunks(workers, (&effects, size), |worker, own| {
-            worker.cache.model.known_histories_after(own)
+            let mut own = own.iter().copied().take_while(|_| may_continue());
+            worker
+                .cache
+                .model
+                .known_histories_after(&mut own, histories)
         });
+        if tables.iter().flatten().count() < effects.len() {
+            return Ok(false);
+        }
         let model = &workers[0].cache.model;
         let actor = |effect: &[Record]| {
             <[usize; 2]>::from(model.link(effect[0].envelope))[usize::from(effect[0].is_received)]
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
+            // Poll once for each value of `early`.
+            if early == late && !may_continue() {
+                return Ok(false);
+            }
             let differs = |(one, other): (&Option<Id>, &Option<Id>)| {
                 one.zip(*other).is_some_and(|(one, other)| {
                     after_late[one as usize]
@@ -169,6 +187,6 @@ impl Recorder {
                 )));
             }
         }
-        Ok(())
+        Ok(true)
     }
 }
