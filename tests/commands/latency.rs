@@ -185,3 +185,19 @@ fn a_reported_change_of_address_survives_the_leader() {
         },
     );
 }
+
+#[test]
+fn a_leader_reports_its_quorum_as_soon_as_it_serves_again() {
+    with_latencies(&[(0, 0)], async |cluster, client| {
+        // With a bare majority, no other node can take over.
+        let _down = cluster.kill(1);
+        for outage in (800..1200).step_by(10) {
+            let isolated = isolate(2);
+            sleep(ms(outage)).await;
+            drop(isolated);
+            client.get("key".into()).await.unwrap();
+            assert!(leader(&client).await.is_some(), "after {outage} ms");
+            sleep(ms(1000)).await;
+        }
+    });
+}

@@ -39,6 +39,8 @@ pub(super) struct Leadership<'a> {
     pub(super) progress: &'a PerProcess<Progress<Map>>,
     /// The number of heartbeats in a row without responses from a quorum.
     pub(super) unanswered: u16,
+    /// The followers that have responded since `unanswered` was last reset.
+    pub(super) heard: ProcessSet,
     pub(super) transfer: Option<Transfer>,
 }
 
@@ -166,6 +168,7 @@ impl ReplicatedLog for raft::State<Map> {
                 Role::Leader(leader) => Some(Leadership {
                     progress: &leader.progress,
                     unanswered: leader.unanswered,
+                    heard: leader.heard,
                     transfer: leader.transfer,
                 }),
                 _ => None,
@@ -259,6 +262,7 @@ impl ReplicatedLog for multi_paxos::State<Map> {
                 Role::Leader(leader) => Some(Leadership {
                     progress: &leader.progress,
                     unanswered: leader.unanswered,
+                    heard: leader.heard,
                     transfer: leader.transfer,
                 }),
                 _ => None,

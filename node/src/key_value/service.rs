@@ -113,8 +113,13 @@ impl KeyValue {
             Operation::CopyPart { backup, part } => waiting.answer(self.backups.part(backup, part)),
             Operation::Hashes => waiting.answer(Ok(Answer::Hashes(self.observations.hashes()))),
             Operation::Status => {
-                let status =
-                    (self.observations).status(self.me, &self.settings, &self.space.disk, state);
+                let status = (self.observations).status(
+                    self.me,
+                    self.space.voters,
+                    &self.settings,
+                    &self.space.disk,
+                    state,
+                );
                 waiting.answer(Ok(Answer::Status(status)));
             }
             Operation::TransferLeadership { to } => match state.leader {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use quorate::protocol::ProcessId;
+use quorate::protocol::{ProcessId, ProcessSet};
 use quorate::replicated_log::Index;
 use quorate::timing::LATENCY_MAX;
 
@@ -66,6 +66,7 @@ impl Observations {
     pub(super) fn status(
         &self,
         me: ProcessId,
+        voters: ProcessSet,
         settings: &KeyValueSettings,
         disk: &DiskSpace,
         state: &Replica<'_>,
@@ -80,7 +81,11 @@ impl Observations {
                 let silence = settings.heartbeat * (u32::from(leader.unanswered) + 1);
                 // Followers with slow disks can be silent for two syncs.
                 let tolerated = settings.election.max(2 * LATENCY_MAX + settings.heartbeat);
-                let role = match silence <= tolerated {
+                // After a quorum has responded, only the next heartbeat resets `unanswered`.
+                let heard = voters
+                    .iter()
+                    .filter(|it| *it == me || leader.heard.contains(*it));
+                let role = match silence <= tolerated || 2 * heard.count() > voters.len() {
                     true => Role::Leader,
                     false => Role::LeaderWithoutQuorum,
                 };
