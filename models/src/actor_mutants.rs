@@ -6,8 +6,8 @@ use quorate_checker::entry::{ActorMutant, MutantSummary};
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// Checks `mutant` in a different `instance`. Use this if the usual instance is unbounded or
-    /// too large, or if the only check that fails there is "obsolete messages have no effect".
+    /// Checks `mutant` in a different `instance`. The usual one may be too large, or may detect the
+    /// bug only through a reduction that `ActorModel` lacks.
     Moved {
         mutant: &'static str,
         instance: &'static str,

@@ -1,7 +1,7 @@
 //! Defines [`Declaration`], which each model implements in its `entry.rs`.
 //!
-//! Each declaration yields two implementations of [`Family`]. The one for the command line has all
-//! parameters. The one for the library API omits `Added`, to stay backward compatible.
+//! The command line sees all of a model's parameters. The library API omits the newer ones, to stay
+//! backward compatible. Each has its own implementation of [`Family`].
 
 use std::marker::PhantomData;
 
@@ -54,8 +54,8 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// The public library API uses these two constants instead of `COMBINATIONS` and `SWARM`. They
-    /// must not mention the flags of `Added`, which that API lacks.
+    /// Versions of `COMBINATIONS` and `SWARM` for the library API. They may use only the flags in
+    /// `Parameters`.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
     /// The mutants that need a buffered disk or a different instance when they are checked with

@@ -62,11 +62,10 @@ where
 /// Some models make progress only with accurate timeouts. For them, `--liveness` adds this flag.
 pub(crate) const ACCURATE: &str = "--timers accurate";
 
-/// Returns two sets of flags for checking liveness under partial synchrony. `--liveness` tries them
-/// in order. `own` holds the model-specific flags, which both sets include.
+/// Returns the two sets of flags that `--liveness` tries, in order. Both select partial synchrony,
+/// and include the model's `own` flags.
 ///
-/// The first set also replaces unbounded links with FIFO links that hold one message. This shrinks
-/// the state space, which the liveness search must explore in full.
+/// The first set also shrinks the state space, by limiting each unbounded link to one message.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

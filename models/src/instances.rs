@@ -6,7 +6,7 @@ use clap::Args;
 use quorate_checker::instances::{Extended, Instance, Placement, read_instances, read_placements};
 use serde::Serialize;
 
-/// The added parameters of a model that has only its released ones.
+/// A placeholder for a model that has no additional parameters.
 #[derive(Args, Clone, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct NothingAdded {}
 
@@ -48,8 +48,8 @@ impl<P: Args + Clone, A: Args + Clone + Default + PartialEq> Instances<P, A> {
         read_placements(self.text)
     }
 
-    /// The instances that the library's public API offers. An instance is omitted if it sets one of
-    /// the newer parameters (`A`), or if it selects a reduced search.
+    /// The instances that the library API offers: those that set only the parameters in `P`, and
+    /// use the full search.
     pub fn released(&self) -> List<P> {
         let select = || {
             let (placements, mut all) = (self.placements(), self.all());

@@ -36,8 +36,8 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Replacement checks for some mutants. The default check of these mutants targets a property
-/// outside `PROVED`. Each entry is (mutant, instance, flags, violated property).
+/// Mutants whose usual property is not in `PROVED`, but which also violate a proved property. Each
+/// entry is (mutant, instance, flags, proved property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",

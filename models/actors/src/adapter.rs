@@ -67,7 +67,6 @@ impl<P: Protocol, T> Settings<P> for T where
 {
 }
 
-/// The id of the client.
 pub(crate) fn client(protocol: &impl Protocol) -> Id {
     Id::from(protocol.processes())
 }
@@ -148,7 +147,8 @@ impl<P: Protocol + Clone> Node<P> {
     /// Steps the process, and makes its records durable.
     fn step(&self, state: P::State, input: Input<P>, out: &mut Out<Self>) -> Stepped<P> {
         let Self { protocol, me, .. } = self;
-        // An actor reads its storage only when it starts. Other steps derive `disk` from `state`.
+        // Stateright provides the stored records only at start-up. In other steps, compute them
+        // from the state.
         let mut disk = match &input {
             Input::Start(recovered) => recovered.clone(),
             _ => protocol.durable(&state),
@@ -213,7 +213,8 @@ impl<P: Protocol + Clone> Node<P> {
 }
 
 impl<P: Protocol + Clone, R: ?Sized> Code<P, R> {
-    /// Injects the mutant's bug into `nodes`. The caller applies the mutated [rules](Self::rules).
+    /// Injects the mutant's bug into `nodes`. If the bug is in [`Self::rules`], the caller must
+    /// also build the protocol with those rules.
     pub fn planted(&self, mut nodes: Vec<Node<P>>) -> Vec<Node<P>> {
         nodes.iter_mut().for_each(|it| it.bug = self.bug.clone());
         nodes

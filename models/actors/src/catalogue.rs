@@ -64,7 +64,7 @@ pub struct SampledLine {
     pub size: &'static str,
     /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
     pub within: Duration,
-    /// A mutant that is too slow to pass. Its `breaks` field names the property to measure.
+    /// The negative control: a mutant that misses this deadline.
     pub mutant: MutantSummary,
     /// How runs begin, such as after a failover. An empty list selects every applicable way.
     from: Vec<Beginning>,
@@ -134,8 +134,8 @@ impl Model {
         ]
     }
 
-    /// The models that `cargo models` checks, each with its flags. Multi-Paxos gets 2 ballots, not
-    /// 3. Raft's safety is checked only before stabilisation. Other instances cover the rest.
+    /// The models that `cargo models` checks, each with its flags. Multi-Paxos and Raft get cheaper
+    /// checks than by default, because other instances cover them too.
     pub fn instances() -> [(Self, &'static str); 4] {
         Self::all().map(|mut model| match &mut model {
             Self::MultiPaxos(flags) => {
@@ -195,7 +195,7 @@ impl Model {
         }
     }
 
-    /// If `is_early` is true, the safety check skips post-stabilisation states.
+    /// If `is_early` is true, safety is checked only before stabilisation.
     #[must_use]
     pub fn with_early_safety(mut self, is_early: bool) -> Self {
         *match &mut self {
@@ -373,7 +373,8 @@ impl Model {
             within: u64,
         ) -> SampledLine {
             SampledLine {
-                // Start 2PC in its initial state: a random prefix usually ends the transaction.
+                // Measure 2PC from its initial state. After a period of random faults, its only
+                // transaction has usually ended already.
                 from: Vec::from_iter(
                     matches!(model, Model::TwoPhaseCommit(_)).then_some(Beginning::Start),
                 ),

@@ -181,8 +181,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The ballot that `--ballots` limits. For a new pre-candidate this is its next ballot, because the
-/// bound can block the election timeout, but not the pre-votes that then start the ballot.
+/// The ballot that `--ballots` limits. A new pre-candidate counts as being in its next ballot, so
+/// the limit stops it before it requests pre-votes. Stopping it later would block deliveries.
 fn target_ballot(server: &Server, size: Size) -> Ballot {
     match server.role {
         // A new pre-candidate has only its own pre-vote.

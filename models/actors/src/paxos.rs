@@ -90,7 +90,7 @@ pub fn check(size: Size, code: Code<Paxos, dyn Rules>) -> Check<Paxos, Chosen> {
             });
     }
 
-    // `leads_to` would be too strong, because a value can be lost if its proposer stays down.
+    // This is not a `leads_to` property, because a proposal is lost if its proposer stays down.
     let mut survives = Liveness::eventually_always("one running proposer is enough", |running| {
         !is_proposed(running) || is_decided(running)
     });
@@ -160,8 +160,10 @@ fn proposal(state: &State<char>) -> Option<char> {
 
 // Safety (§2.1)
 
-/// At most one value is chosen. It suffices to check the values that processes output. Votes stay
-/// in the network and the learner may restart, so it outputs each chosen value in some run.
+/// At most one value is chosen.
+///
+/// This checks only the values that processes report. That is enough: the network can redeliver old
+/// votes to a restarted learner, so every chosen value is reported in some run.
 fn agreement(chosen: &Chosen) -> bool {
     chosen.len() <= 1
 }

@@ -164,7 +164,7 @@ fn record(_: &(), history: &History, envelope: Envelope<&MessageOf<Raft>>) -> Op
             first,
             last,
         } => {
-            // A server in term `by` has committed entries that were created in `term`.
+            // `term` is the entries' term, and `by` is the server's current term.
             for index in first..=last {
                 let earliest = next.committed.entry((index, term)).or_insert(by);
                 *earliest = by.min(*earliest);
@@ -196,8 +196,8 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that `--terms` bounds. A pre-candidate counts as being in its next term. Otherwise a
-/// granted pre-vote could take it past the bound, and a bound must never block a delivery.
+/// The term that `--terms` limits. A pre-candidate counts as being in its next term, so the limit
+/// stops it before it requests pre-votes. Stopping it later would block deliveries.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,
@@ -266,9 +266,9 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// The time limit for liveness. It covers two delays of the most up-to-date server: losing one
-/// election to a higher term, and voting for a rival. With `--deployed`, an old leader first takes
-/// four timeouts to step down, and each failed election doubles the timeouts.
+/// The time limit for liveness. Before the most up-to-date server wins, it may lose one election to
+/// a higher term, and vote for one rival. With `--deployed`, an old leader first takes four
+/// timeouts to step down, and each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());

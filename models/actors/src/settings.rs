@@ -36,7 +36,7 @@ pub struct LogSettings {
     /// The minimum election timeout
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(LogTimeouts::default().election))]
     pub election_milliseconds: u32,
-    /// The longest election timeout; on a node, it is half as long again as the minimum
+    /// The longest election timeout; on a node, it is 1.5 times the minimum
     #[arg(long, value_name = "MS")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub election_max_milliseconds: Option<u32>,
@@ -88,7 +88,8 @@ where
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct PaxosSettings {
-    /// The least wait of a rejected proposer; the longest is twice that, and both double with each round
+    /// The minimum back-off of a rejected proposer; the maximum is twice that, and both double with
+    /// each round
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(PaxosTimeouts::default().campaign))]
     pub campaign_milliseconds: u32,
     /// The time after which a process repeats a message
@@ -110,7 +111,7 @@ impl PaxosSettings {
 #[derive(Args, Clone, Copy, Debug, Serialize)]
 #[non_exhaustive]
 pub struct CommitSettings {
-    /// The time for a transaction's work, and again for its votes
+    /// The time limit for a transaction's work; voting has the same limit
     #[arg(long, value_name = "MS", default_value_t = in_milliseconds(CommitTimeouts::default().deadline))]
     pub deadline_milliseconds: u32,
     /// The time after which a process repeats a message

@@ -20,8 +20,8 @@ pub(crate) struct Quota(usize);
 impl Quota {
     /// Counts `element` towards `ELEMENTS_MAX`, and returns the element.
     ///
-    /// A `Datum::Other` costs one extra element per 64 bytes of text, because the parser copies
-    /// that text for each enclosing map or EDN tag.
+    /// A `Datum::Other` also counts once for every 64 bytes of its text, because the parser may
+    /// copy that text many times.
     pub fn count(&mut self, element: Datum) -> Result<Datum, String> {
         self.0 += match &element {
             Datum::Other(text) => 1 + text.len() / 64,
@@ -263,8 +263,8 @@ impl Data {
         }
     }
 
-    /// Returns a second id for `element`, used when one read of a set returns the element twice. No
-    /// operation ever adds this id to the set, so the checker reports the read as a violation.
+    /// Returns a fresh id for a duplicate of `element` in a read of a set. No operation adds this
+    /// id to the set, so the checker reports the read as a violation.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");

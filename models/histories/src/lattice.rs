@@ -226,8 +226,8 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         }
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
-        // Choose which pending operations returned at time `phase - 1`. At least one must return,
-        // because times `phase - 1` and `phase` could otherwise be merged.
+        // Choose which pending operations return before this phase. At least one must return.
+        // Otherwise this phase would be indistinguishable from the previous one.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -470,8 +470,8 @@ pub enum Finding {
     Refuted,
 }
 
-/// `ConsistentPrefix` constrains only reads of several registers, so it is compared only with the
-/// consistency models that support such reads (`has_snapshots`).
+/// Whether two models are comparable. `ConsistentPrefix` constrains only snapshot reads, so it is
+/// compared only with models that support them.
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(

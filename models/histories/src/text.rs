@@ -40,7 +40,6 @@ pub(crate) fn abridged(text: &str, length_max: usize) -> String {
     }
 }
 
-/// A number and a noun, in the plural if necessary.
 pub(crate) fn counted(count: usize, noun: &str) -> String {
     match (count, noun.ends_with('s')) {
         (1, _) => format!("1 {noun}"),

@@ -50,8 +50,8 @@ impl Evaluator {
     ///
     /// # Panics
     ///
-    /// If `fixed` omits a sort whose elements are sets (such as quorums), or omits the sort of
-    /// those sets' members.
+    /// If a sort of sets, such as quorums, is not in `fixed`. The sort of their members must be
+    /// there too.
     pub fn new(specification: Specification, fixed: &[(&str, Vec<Element>)]) -> Self {
         let mut by_sort = vec![None; specification.sorts.len()];
         for (name, elements) in fixed {

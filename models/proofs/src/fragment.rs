@@ -18,8 +18,8 @@ struct Graph<'a> {
     specification: &'a Specification,
     /// Maps each edge between two sorts to the description of a formula that creates it.
     edges: BTreeMap<Edge, &'a str>,
-    /// `(variable, sorts)` for each variable in scope. For a universal variable, `sorts` holds its
-    /// own sort. For an existential variable, it holds the argument sorts of the Skolem function.
+    /// The variables in scope, each with the sorts that it depends on. A universal variable depends
+    /// on its own sort. An existential one depends on its Skolem function's argument sorts.
     scope: Vec<(usize, BTreeSet<usize>)>,
 }
 

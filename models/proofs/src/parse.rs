@@ -279,8 +279,8 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// Parses a property or an invariant conjunct. Its quoted description, `sentence`, must be
-    /// unique, because counterexamples use the description as a name.
+    /// Parses a property or an invariant conjunct. Its description must be unique, because
+    /// counterexamples use the description as a name.
     fn goal(&mut self) -> Parsed<Statement> {
         let goal = self.statement()?;
         let mut earlier = self.result.properties.iter().chain(&self.result.invariant);

@@ -3,7 +3,8 @@
 //!
 //! Reachability is undecidable, so both methods here are incomplete. A bounded search can show that
 //! an action takes effect. An over-approximation of the reachable states can show that it never
-//! does, for sorts of every size. The approximation is exact if no action changes an initial state.
+//! does, for sorts of every size. The approximation is exact if only the initial states are
+//! reachable.
 
 use std::time::Duration;
 

@@ -12,7 +12,7 @@ pub(crate) const OLD: &str = "old";
 /// The name prefix for the relations of the state after the action.
 pub(crate) const NEW: &str = "new";
 
-/// The SMT constant for an element of a bounded sort. In an ordered sort, `element` is its rank.
+/// The SMT constant for an element of a bounded sort. Ordered elements are numbered in order.
 pub(crate) fn constant(sort: usize, element: Element) -> String {
     format!("e{sort}.{element}")
 }

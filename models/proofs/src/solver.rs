@@ -14,7 +14,7 @@ pub struct Solver {
     limit: Duration,
     /// Builds the solver's arguments from the time limit.
     arguments: fn(Duration) -> Vec<String>,
-    /// Extra arguments for scripts with quantifiers only, because they slow down other scripts.
+    /// Extra arguments for scripts that have quantifiers. They would slow down other scripts.
     for_quantifiers: &'static [&'static str],
 }
 

@@ -73,8 +73,9 @@ impl Clients {
         }
     }
 
-    /// Lists the requests, including invalid ones, that `RequestOrder::Any` submits to `process`,
-    /// and how often at most (`None` is unlimited). All transaction ids use the first epoch.
+    /// Lists the requests that `process` may receive in any order, including invalid ones. Each has
+    /// a maximum number of repetitions, or `None` for no limit. All transaction ids use the
+    /// coordinator's first epoch.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
@@ -231,9 +232,8 @@ impl View {
         }
     }
 
-    /// Records an output. A repeated output has no effect, except that a repeated `Begun` sets
-    /// `name_reused`. The coordinator announces each transaction once, so a second `Begun` means
-    /// that it has reused the id.
+    /// Records an output. Duplicates have no effect, except for `Begun`: a second `Begun` means
+    /// that the coordinator has reused a transaction id.
     pub fn told(&mut self, process: ProcessId, output: &Output) {
         match *output {
             Output::Begun(transaction) => {

@@ -110,7 +110,7 @@ pub fn aborts(view: &View) -> bool {
 /// The bounds of an instance of two-phase or three-phase commit.
 pub(crate) fn bounds(parameters: &Value) -> Bounds {
     let sizes = Sizes::of(parameters).main("participants", "participant");
-    // The summary shows `main` parameters and hides `other` ones.
+    // Show the number of transactions in the summary line only if there are several.
     match parameters["transactions"] == 1 {
         true => sizes.other("transactions", "transaction").bounds(),
         false => sizes.main("transactions", "transaction").bounds(),

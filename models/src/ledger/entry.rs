@@ -125,8 +125,8 @@ impl Declaration for LedgerEntry {
     }
 }
 
-/// Builds the model and its properties. Even a ledger without an injected bug is wrapped in
-/// `Mutated`, so that the generic code is not compiled a second time for the mutants.
+/// Builds the model and its properties. The correct ledger has the same type as its mutants, so
+/// generic code is compiled only once.
 fn claimed<P: Checked>(
     parameters: &All<LedgerEntry>,
     ledger: Mutated<Ledger<P>>,

@@ -1,8 +1,8 @@
 //! Checks that CheckQuorum deposes a leader only if no quorum has responded for a whole period.
 //!
-//! The check is inductive, so it needs no history variable. Each step of a leader must preserve
-//! this invariant: the set `heard` contains every server that responded in the current heartbeat
-//! interval or the n intervals before it. Here n is the leader's counter `unanswered`.
+//! The check is inductive, so it needs no history variable. A leader counts its heartbeats without
+//! a quorum in `unanswered`. The invariant is that `heard` contains every server that has responded
+//! since that count began.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::replicated_log::Timer;

@@ -15,7 +15,7 @@ properties! {
     pub(crate) SERVES = "a settled cluster responds to a new command and a new read";
 }
 
-/// The id, ticket and command of the client in `new_work`. No other client uses them.
+/// Constants for the client that starts after faults end. No other client uses these values.
 const CLIENT: ClientId = ClientId([0x80; 16]);
 const TICKET: Ticket = 1000;
 const COMMAND: u8 = 200;
@@ -103,8 +103,8 @@ fn new_work<P: AnyLog>() -> NewWork<P> {
         )
 }
 
-/// Builds a request for the leader that all running servers follow. The result is empty if
-/// `settled_leader` finds none, or during a leadership transfer, when the leader refuses requests.
+/// Builds a request for the leader that all running servers follow. Builds none if there is no such
+/// leader, or if it is transferring leadership.
 fn at_leader<P: AnyLog>(
     running: &[&Process<P>],
     request: fn(&Replica<'_, Register>) -> Option<Request<Register>>,

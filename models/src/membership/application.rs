@@ -24,7 +24,8 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The index of the rule for discarding rejected requests. Rule 0 discards late responses.
+/// The search discards obsolete messages by two rules. Rule 0 covers late responses, and this rule
+/// covers requests that will always be rejected.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);
@@ -61,8 +62,8 @@ impl Debug for Operator {
 pub struct View {
     /// The leaders of each term.
     pub leaders: BTreeMap<Term, ProcessSet>,
-    /// `committed[index][term]` is the lowest term in which a server reported the log entry
-    /// `(index, term)` as committed. In a correct run, each index has just one entry.
+    /// Maps a committed entry's index and term to the earliest term in which a server committed it.
+    /// In a correct run, each index has just one entry.
     pub committed: BTreeMap<Index, BTreeMap<Term, Term>>,
     /// How often each change, command or session was proposed.
     pub proposed: BTreeMap<AnyProposal, u8>,
@@ -169,9 +170,8 @@ impl Operator {
         Request::Propose(vec![proposal_of(change(self.first(), self.goals.0[0].0))])
     }
 
-    /// Lists the proposals for each voter set in `--goals` that no leader has accepted yet. Each
-    /// proposal starts from the initial membership, or from the membership during or after some
-    /// accepted change. A proposal may therefore be outdated or premature.
+    /// Lists the membership changes that the operator may request next. A change may be based on
+    /// any past or pending membership, so the leader also sees outdated and premature requests.
     fn changes(&self, view: &View) -> Vec<AnyProposal> {
         let later = view
             .changes()

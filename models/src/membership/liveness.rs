@@ -21,9 +21,9 @@ properties! {
     ANSWERS = "once faults end, the leader of the members answers every read";
 }
 
-/// Whether these parameters guarantee liveness. Timers must eventually be accurate. Also, failed
-/// elections by a minority must not reach the model's maximum term. Pre-Vote prevents those
-/// elections, and `--stabilises` limits their number.
+/// Whether these parameters guarantee liveness. Timers must eventually be accurate, and failed
+/// elections must not use up the model's terms. Either Pre-Vote or `--stabilises` ensures the
+/// latter.
 fn is_guaranteed(parameters: &Parameters) -> bool {
     let environment = &parameters.environment;
     let is_synchronous = environment.timers == Timers::Accurate && environment.heals;
@@ -118,8 +118,8 @@ fn has_ended(state: &ModelState, leader: &State<Machine>, latest: Membership) ->
         && members.all(|(_, member)| member.commit == leader.log.last().index)
 }
 
-/// True if the bound on terms stops a server from campaigning while `has_ended` is still false.
-/// Later campaigns do not matter: a removed server may campaign forever, but the members ignore it.
+/// True if the bound on terms blocks an election before the membership change has ended. Afterwards
+/// the bound is harmless: a removed server may campaign forever, but the members ignore it.
 fn is_out_of_terms(model: &Model, state: &ModelState) -> bool {
     let operator = model.application();
     let settled = followed_leader(operator, state);

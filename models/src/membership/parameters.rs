@@ -85,7 +85,7 @@ pub enum Start {
     Empty,
     /// Server 1 leads term 1, its no-op is committed, and the client's session is open.
     Elected,
-    /// Server 1 has also appended the joint entry for the first goal, and no other server has it.
+    /// Like `elected`, but server 1 has also appended the first joint configuration to its own log.
     Joint,
 }
 

@@ -163,8 +163,8 @@ fn joint_consensus(parameters: &Parameters) -> Conditions {
         ),
         (RETIRES, scoped::processes(All, retires)),
     ];
-    // `undisturbed` tries delivering each message in flight. That is fast enough only if the model
-    // discards obsolete messages (`forgets_spent`).
+    // This property tries to deliver every message in flight. It is fast enough only if the model
+    // discards obsolete messages.
     if parameters.forgets_spent {
         conditions.push((UNDISTURBED, scoped::deliveries(All, undisturbed)));
     }
@@ -340,9 +340,8 @@ fn electable_servers_are_complete(model: &Model, state: &ModelState) -> bool {
     })
 }
 
-/// Checks that every quorum of running servers can elect a leader: some member may campaign and has
-/// a log recent enough to win. A set counts as a quorum here only if it is a quorum in the newest
-/// configuration of each of its members.
+/// Checks that every quorum of running servers can elect one of its members. Servers may have
+/// different configurations, so this considers only sets that all their members accept as quorums.
 fn survivors_can_elect(model: &Model, state: &ModelState) -> bool {
     let (operator, rules) = (model.application(), model.application().rules);
     let servers = state

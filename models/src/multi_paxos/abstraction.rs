@@ -1,8 +1,8 @@
 //! Maps Multi-Paxos, restricted to one slot, to the actions of single-decree [`PAXOS`].
 //!
 //! A promise or a vote takes effect in the abstract state when it becomes durable or when the
-//! server sends it, whichever comes first. If it is sent first, the server's disk differs from the
-//! abstract state, which `mismatch` detects.
+//! server sends it, whichever comes first. Sending it first is a bug. The check detects that,
+//! because the disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};

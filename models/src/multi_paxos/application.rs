@@ -19,11 +19,10 @@ use crate::raft::{application as raft, batches};
 use crate::register;
 use crate::system::{Action, Application, Envelope, Event, Knowledge, Process};
 
-/// The index of the rule for discarding obsolete requests. Rule 0 discards obsolete responses.
+/// The search discards obsolete messages by two rules: rule 0 for responses, and this for requests.
 const REQUESTS: usize = 1;
 
-/// In the star topology (`--star`), every server except the hub (server 0) starts with this
-/// accepted proposal on disk. Server 1 owns ballot 2.
+/// With `--star`, every server except the central one starts with this vote on its disk.
 pub(super) const STAR_VOTE: (Ballot, Entry<u8>) = (
     2,
     Entry::Command {
@@ -186,8 +185,8 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// A request such as `Prepare` can be obsolete only if its sender has promised the model's
-    /// highest ballot. Until then, a `Rejected` reply could still affect the sender.
+    /// Whether no reply to `message` can affect its sender any more. A rejection matters until the
+    /// sender has promised the model's highest ballot.
     fn is_past_for_sender(
         &self,
         rule: usize,
@@ -227,8 +226,7 @@ impl Application<Paxos> for Clients {
         }
     }
 
-    /// Prevents the search from merging states that differ in an acceptor's phase 1 responses or in
-    /// a ballot's proposals.
+    /// The search may merge two states only if they have the same promises and proposals in flight.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {

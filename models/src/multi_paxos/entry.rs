@@ -25,8 +25,8 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// Returns a small substitute that keeps the receiver from timing out while a large `message` is
-/// still arriving. Returns `None` if `message` cannot be large.
+/// The keep-alive that the receiver sees while a large `message` is still arriving. Small messages
+/// have none.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }

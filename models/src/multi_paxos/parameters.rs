@@ -61,7 +61,8 @@ pub(crate) struct Parameters {
     /// Do not send a snapshot to a server that already has the same votes
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub snapshot_spans: bool,
-    /// Mark the log as chosen after this many newly chosen slots; with 0, only a promise marks it
+    /// Persist the commit index after this many newly chosen slots; with 0, persist it only with a
+    /// promise
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Send heartbeats (with --settles: also before stabilisation)

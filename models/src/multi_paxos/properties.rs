@@ -233,9 +233,9 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// Returns the leader, if a majority is connected to it and follows it, and nothing threatens it.
-/// The threats are a running server that has promised a higher ballot, a `PreVote` in flight to a
-/// non-leader, and a pre-vote request in flight from a non-leader to a server outside the majority.
+/// Returns the leader, if a majority is connected to it and follows it. Returns `None` if an
+/// election may already be under way: a running server has promised a higher ballot, or a pre-vote
+/// or a request for one is in flight that could help a rival.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
     let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;

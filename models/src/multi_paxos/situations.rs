@@ -31,8 +31,7 @@ properties! {
     CHOOSES_FORGERY = "a forged command is chosen";
 }
 
-/// Maps an instance's name to the reachability properties that it must satisfy, in addition to
-/// those that `witnesses` derives from its flags.
+/// Additional reachability properties for particular instances, by instance name.
 const PROMISED: &[(&str, &[&str])] = &[
     ("two-commands", &[LOSES_COMMITS]),
     ("three-ballots-restarts", &[LOSES_COMMITS]),
@@ -219,13 +218,13 @@ pub(super) fn exercises(feature: &str, before: &State<Register>, now: &State<Reg
         "install" => installs && matches!(now.role, Role::Follower(_)),
         "fetch" => installs && matches!(now.role, Role::Candidate(_)),
         "small-window" => logs::features::is_exercised("flow-control", before, now),
-        // The refinement check tracks the first slot until it is chosen, so a commit exercises it.
+        // The refinement check is about choosing the first slot, so any commit exercises it.
         "refinement" => now.commit > before.commit,
         _ => logs::features::is_exercised(feature, before, now),
     }
 }
 
-/// Whether a step satisfies a predicate of `features.txt`.
+/// Whether a step is of the named kind. `features.txt` uses these names to describe steps.
 pub(super) fn recognises(predicate: &str, action: &Action<Paxos>, events: &[Event<Paxos>]) -> bool {
     match (predicate, steps::received(action)) {
         // Predicate names count servers from 1, but process ids start at 0.

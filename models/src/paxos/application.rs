@@ -65,8 +65,8 @@ impl View {
 }
 
 impl Clients {
-    /// The value that `proposer` proposes. A higher id gives a higher ballot in each round, but a
-    /// lower value. This exposes the bug of adopting the highest value instead of the latest vote.
+    /// The value that `proposer` proposes. Proposers with higher ballots get lower values. This
+    /// exposes the bug of adopting the highest value instead of the latest vote.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")
     }
@@ -80,8 +80,8 @@ impl Clients {
         (0..self.proposers).map(ProcessId)
     }
 
-    /// The requests that `process` may receive if requests are unordered. The second field limits
-    /// how often a request is repeated. It is always `None` (no limit).
+    /// The requests that `process` may receive in any order. `None` means that a request may be
+    /// repeated without limit.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request<Value>, Option<u8>)> {
         let values: BTreeSet<Value> = match process.0 < self.proposers {
             true => self.proposers().map(|p| self.value(p)).collect(),
@@ -226,8 +226,7 @@ where
     ) -> bool {
         match &envelope.message {
             Message::Prepare { ballot } => is_past(sender, *ballot, is_busy),
-            // If the properties inspect past proposals, keep every `Accept`, even one that can only
-            // cause a rejection that the proposer ignores.
+            // Never discard an `Accept` if the properties inspect past proposals.
             Message::Accept { ballot, .. } => {
                 !self.keeps_proposals() && is_past(sender, *ballot, is_busy)
             }
@@ -278,8 +277,8 @@ where
     }
 }
 
-/// True if `proposer` has permanently left the phases of `ballot` that `progress` selects. This is
-/// sound because its ballot on disk only grows, and it never repeats a phase, even after a crash.
+/// Whether `proposer` will never again work on `ballot` in a phase for which `progress` is true. A
+/// proposer never repeats a phase, even after a crash, because its ballot on disk only grows.
 fn is_past<P>(
     proposer: Knowledge<'_, P>,
     ballot: Ballot,

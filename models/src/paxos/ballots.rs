@@ -53,11 +53,10 @@ pub fn canonical_with_gaps<P: AnyPaxos>(
     })
 }
 
-/// A `Number` is normally a ballot, stored as `(round, proposer)`. The special pair
-/// `(proposer, MAY_TAKE_THE_FIRST)` marks a proposer that has no ballot on disk. That proposer may
-/// still pick its first ballot, possibly after a crash.
+/// A marker for a proposer that has no ballot on disk, and may therefore still pick its first one.
+/// Markers are listed among the ballots, encoded as `(proposer, marker)`.
 const MAY_TAKE_THE_FIRST: u16 = u16::MAX;
-/// The special pair `(proposer, BLIND)` marks a proposer that knows no rival's ballot.
+/// A marker for a proposer that knows no rival's ballot.
 const BLIND: u16 = u16::MAX - 1;
 
 /// Finds and renames the ballots in Paxos processes and messages.
@@ -120,9 +119,9 @@ pub(super) fn ballots(numbers: &[Number]) -> impl Iterator<Item = Ballot> {
     })
 }
 
-/// Renumbers rounds canonically. A gap between ballots matters only when a proposer picks a ballot
-/// without knowing its rival's. That can happen once per remaining crash and once per proposer
-/// marked `BLIND`. Each gap is therefore capped at the sum of those two counts.
+/// Renumbers rounds canonically, shrinking large gaps between them. A gap matters only when a
+/// proposer picks a ballot without knowing its rival's. Gaps are therefore capped at the number of
+/// such picks that remain: one for each future crash, and one for each `BLIND` proposer.
 fn canonical_rounds(numbers: &[Number], faults: Faults) -> Renaming {
     rounds(numbers, u64::from(faults.crashes) + count(numbers, BLIND))
 }

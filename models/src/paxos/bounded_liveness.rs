@@ -1,9 +1,8 @@
 //! Liveness properties of Paxos with a bounded number of ballots.
 //!
-//! A single proposer takes a new ballot only when it recovers, so the bound has no effect if there
-//! are more ballots than crashes. Two proposers can exhaust any bound, so `BALLOT_DECIDES` requires
-//! only that each ballot leads to a decision or to a higher ballot. `specs/paxos/Paxos.tla` has the
-//! same properties.
+//! A single proposer needs only one ballot more than it has crashes. Two proposers can exhaust any
+//! bound, so `BALLOT_DECIDES` requires only that each ballot leads to a decision or to a higher
+//! ballot. `specs/paxos/Paxos.tla` has the same properties.
 
 use quorate::paxos::State;
 use quorate_checker::{Claimed, Condition, Fairness, Property, Strength};

@@ -176,8 +176,8 @@ impl Declaration for PaxosEntry {
                 &format!("{own} {inquiries}"),
             )
         };
-        // Try unbounded ballots (`--ballots 0`) first: they are renumbered, which shrinks the state
-        // space. That setting requires `--link-max 1` and a small number of proposers.
+        // Try unbounded ballots (`--ballots 0`) first. That model is smaller, because it renumbers
+        // ballots canonically. It requires `--link-max 1` and few proposers.
         let mut all = [symmetric_choices(), choices("--ballots 0 --live-ballots 3")].concat();
         let proposers = u64::from(parameters.proposers);
         // After stabilisation, each proposer may need several rounds to pass the highest ballot.

@@ -13,9 +13,8 @@ use crate::other_words::hold_back_in_other_words;
 use crate::register::Value;
 use crate::system::{Envelope, Interned, Process};
 
-/// Returns every renumbering of each message in `sent`. A renumbering changes the rounds of the
-/// message's ballots, but preserves the ballots' order and proposers. Rounds range from 0, which no
-/// real ballot uses, to the highest round in `sent`.
+/// Returns copies of the messages in `sent`, with their ballots moved to other rounds in every way
+/// that preserves their order. Rounds range from 0 to the highest round in `sent`.
 pub fn with_other_ballots(
     sent: &[Interned<Envelope<Message<Value>>>],
 ) -> Vec<Envelope<Message<Value>>> {

@@ -71,7 +71,8 @@ pub(crate) struct Added {
     #[serde(flatten)]
     #[command(flatten)]
     pub settles: Settles,
-    /// Before stabilisation, retry only while fewer distinct ballots are stored or in flight (0: no limit)
+    /// Before stabilisation, stop retrying while this many distinct ballots are stored or in flight
+    /// (0: no limit)
     #[arg(long, value_name = "COUNT")]
     pub live_ballots: u8,
     /// Additional ballots allowed after the system stabilises

@@ -55,8 +55,8 @@ impl Title {
 /// The display text of one model's properties and fairness assumptions.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
-    /// Explanations of expected violations, as `(key, reason)`. A property's reason is looked up
-    /// here by the property's name, then in `lists`, and finally here by the model's name.
+    /// Explanations of expected violations, keyed by the name of a property or of a model. A
+    /// property's entry overrides `lists`. A model's entry is the default for its properties.
     reasons: &'static [(&'static str, &'static str)],
     texts: OnceLock<(String, String)>,
 }

@@ -1,8 +1,8 @@
 //! Maps the steps of Raft to the actions of [`RAFT`].
 //!
 //! A vote or an entry takes effect in the abstract state as soon as the server makes it durable or
-//! reveals it in a message. If the message comes first, the server's disk differs from the abstract
-//! state.
+//! reveals it in a message. Sending the message first is a bug. The check detects that, because the
+//! disk then differs from the abstract state.
 
 use itertools::Itertools;
 use quorate::protocol::ProcessId;
@@ -140,8 +140,8 @@ impl Server<'_, '_> {
         }
     }
 
-    /// Performs `action` with the arguments in `first`, followed by a candidate's last log index
-    /// and term. Those two come from the vote request whose `[candidate, term]` equals `request`.
+    /// Performs an abstract action that refers to a vote request. `request` is `[candidate, term]`.
+    /// The action's arguments are `first`, then the last log index and term in that request.
     fn with_request(&mut self, action: &'static str, first: &[Element], request: [Element; 2]) {
         let request = self.state.tuples("request", &request).first();
         let arguments = [first, request.map_or(&[], |request| &request[2..])].concat();
@@ -240,8 +240,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
         if let (Meaning::Term(term, _), Some(Meaning::RequestsVotes(same, _))) = (&own, next)
             && *term == same
         {
-            // The server begins a campaign. Skip this term change, because only the next event, the
-            // vote request, has the index and term of the candidate's last entry.
+            // The server begins a campaign. Wait for its vote request, because the abstract action
+            // needs the log position in that request.
             return;
         }
         if let Meaning::Applies(term, _, last) = own {
@@ -263,8 +263,8 @@ impl<P: AnyRaft> Abstraction<P> for Mapping {
     }
 }
 
-/// True if `log` matches an abstract log in terms and values, up to the index `through`. The pair
-/// selects the abstract log: `("log", server)` or `("leader_log", term)`.
+/// Whether `log` matches an abstract log up to the index `through`. The abstract log is either a
+/// server's, `("log", server)`, or that of a term's leader, `("leader_log", term)`.
 fn agrees(
     state: &AbstractState<'_>,
     (relation, of): (&str, Element),

@@ -25,9 +25,8 @@ use crate::system::{
     Timers,
 };
 
-/// The index of a rule for discarding obsolete messages. This rule discards a request if the sender
-/// is in the model's highest term and the receiver will always reject the request. The other rule
-/// (index 0) discards late responses.
+/// The search discards obsolete messages by two rules. Rule 0 covers late responses. This rule
+/// covers requests that will always be rejected, once their sender is in the model's highest term.
 const REJECTED: usize = 1;
 
 /// The clients, which request writes, reads and log compactions.
@@ -188,7 +187,8 @@ impl Clients {
         server.0 >= self.servers - self.absent
     }
 
-    /// Under `RequestOrder::Any`, server `i` gets only command `i + 1`, if there are that many.
+    /// The requests that a server may receive in any order. Each server gets at most one command:
+    /// server 0 gets command 1, and so on.
     pub fn any_order(&self, server: ProcessId) -> Option<Request<Register>> {
         let command = u8::try_from(server.0 + 1).ok()?;
         let origin = None;
@@ -240,8 +240,8 @@ impl Clients {
                 [open].into_iter().chain(next.map(in_session)).collect()
             }
         };
-        // `is_followed` is true once the same client has sent its next command. An answered command
-        // may then be proposed again, which models a retry that the network delayed.
+        // Whether the same client has sent its next command. If so, the old command may arrive
+        // again, as a delayed retry.
         let is_followed = || {
             let next = value.checked_add(1).and_then(|next| view.origin(next));
             !self.persistent && next.is_some_and(|origin| origin.sequence > 1)
@@ -516,8 +516,8 @@ where
     }
 
     fn told(&self, view: &View, process: ProcessId, output: &Output<Register>) -> Option<View> {
-        // `terms == 0` means unbounded terms. The search then renumbers the terms in servers and
-        // messages, but not in `View`, so `View` must not record any term.
+        // With unbounded terms (`terms == 0`), record nothing. The search renumbers the terms in
+        // servers and messages, so a term recorded here would become stale.
         if self.terms == 0 {
             return None;
         }
@@ -586,8 +586,8 @@ where
         }
     }
 
-    /// The search may merge two states only if their messages yield the same keys. The keys cover
-    /// vote requests, granted votes, and the last command of each `AppendEntries`.
+    /// The search may merge two states only if they agree on the vote requests, the granted votes,
+    /// and the last command of each `AppendEntries`.
     fn merge_key(&self, envelope: &Envelope<Message<Register>>) -> Option<u64> {
         let hasher = BuildHasherDefault::<DefaultHasher>::new();
         match &envelope.message {
@@ -605,8 +605,8 @@ where
         }
     }
 
-    /// Estimates how far a server has advanced. The search orders states by the sum of these
-    /// estimates and the size of the clients' state. The factor 12 weights servers against clients.
+    /// Estimates how far a server has advanced, so that the search can expand early states first.
+    /// The factor 12 gives a server's progress more weight than a client's.
     fn progress(&self, server: Knowledge<'_, P>) -> u32 {
         let Durable { term, log, .. } = server.durable;
         u32::try_from(12 * (term + log.last().index)).unwrap_or(u32::MAX)

@@ -1,8 +1,9 @@
 //! Reachability properties for the situations that the Raft paper illustrates or guards against. A
 //! model that never reached them would check little.
 //!
-//! Each property lists the instances that must reach its situation. Overriding their parameters
-//! disables the property. Situations shared with Multi-Paxos are in `logs/situations.rs`.
+//! Each property lists the instances that must reach its situation. The property is not checked if
+//! the user changes an instance's parameters. Situations shared with Multi-Paxos are in
+//! `logs/situations.rs`.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -70,8 +71,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
         ..parameters.clone()
     };
     let mut parameters = plain(parameters);
-    // The instance for Figure 8 of the Raft paper uses FIFO links of capacity 1. Let a `Set`
-    // network match that instance too, because `Set` allows every run that those links allow.
+    // Also expect Figure 8 of the Raft paper on an unordered network (`Set`), which allows every
+    // run that the instance's FIFO links allow.
     if parameters.terms >= 4 && parameters.environment.network == NetworkKind::Set {
         (
             parameters.environment.network,
@@ -240,7 +241,7 @@ fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> b
     })
 }
 
-/// Whether one server leads the other's term, and `holds(leader's log, follower's log)` is true.
+/// Whether the two servers are a leader and its follower, and their logs satisfy `holds`.
 fn of_a_follower<P: AnyRaft>(
     one: &Process<P>,
     other: &Process<P>,

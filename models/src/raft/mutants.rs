@@ -354,8 +354,8 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. If that leader wins
-/// the server's term, it can mistake the answer for an acknowledgement of read-index round 1.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. If that leader is
+/// re-elected in the server's term, it can mistake the old answer for the confirmation of a read.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {

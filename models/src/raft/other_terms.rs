@@ -11,8 +11,8 @@ use crate::mutant::Like;
 use crate::other_words::hold_back_in_other_words;
 use crate::system::{Envelope, Interned, Process};
 
-/// Copies each message once per term, from 0 to the highest term in `sent`. No real sender has term
-/// 0, so that copy is older than every real message.
+/// Copies each message once for every term from 0 to the highest term in `sent`. The copy with term
+/// 0 represents an arbitrarily old message.
 pub fn with_other_terms(
     sent: &[Interned<Envelope<Message<Register>>>],
 ) -> Vec<Envelope<Message<Register>>> {

@@ -17,8 +17,8 @@ pub(crate) trait RaftOf<M: StateMachine>:
 }
 impl<M: StateMachine, P: Protocol<State = State<M>, Durable = Durable<M>>> RaftOf<M> for P {}
 
-/// The entries reported as committed: `index -> entry's term -> reporting server's term`. Only the
-/// lowest reporting term is kept. In a correct run, each index has just one entry.
+/// Maps a committed entry's index and term to the earliest term in which a server committed it. In
+/// a correct run, each index has just one entry.
 pub(crate) type Committed = BTreeMap<Index, BTreeMap<Term, Term>>;
 
 /// Updates `leaders` or `committed` if a server's output announces an election win or a commit.

@@ -107,8 +107,8 @@ fn current_from<'a, M: StateMachine, P: Server<M>>(
     (from == server && message.term() == step.after.term).then_some(message)
 }
 
-/// True if the servers selected by the predicate `has` form a quorum before `step`, or form one
-/// after it. Joint consensus requires majorities of both the old and the new voters.
+/// Whether the servers that satisfy `has` form a quorum, either before or after `step`. Joint
+/// consensus requires majorities of both the old and the new voters.
 fn is_quorum<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     first_voters: ProcessSet,
@@ -207,8 +207,8 @@ fn is_elected<M: StateMachine, P: Server<M>>(
     }
 }
 
-/// The highest log index that `server` has acknowledged to the leader, and the highest round number
-/// that it has echoed to confirm reads. Both include a response that arrives in `step`.
+/// The highest log index and the highest heartbeat round that `server` has acknowledged to the
+/// leader, up to and including `step`.
 fn reported<M: StateMachine, P: Server<M>>(
     step: &ProtocolStep<'_, P>,
     server: ProcessId,

@@ -64,7 +64,8 @@ properties! {
     /// A server confirms a read (thesis §6.4) only after it has reached the leader's term.
     pub CONFIRMED_IN_TERM = "who confirms a read has come to its leader's term",
         title "Only servers that reached the leader's term confirm reads";
-    /// Read rounds restart in each term. A response confirms only a round begun in its own term.
+    /// Leaders number their heartbeat rounds from 1 in each term. A response may confirm only a
+    /// round that has already begun in the response's term.
     pub ROUNDS_BEGUN = "no response names a read round that its leader has not begun",
         title "Responses confirm only read rounds that the leader began";
     /// A session's command is applied once, however often it is sent.
@@ -115,8 +116,8 @@ pub fn properties<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>
             scoped::views(Any, |_: &Model<P>, view| !view.leaders.is_empty()),
         ),
     ];
-    // This property inspects the responses in flight. It is worth checking if the network never
-    // removes a response, or if the disk is `Buffered` (the only kind that shows a missing fsync).
+    // This property inspects the responses in flight. Check it if the network keeps all responses.
+    // Also check it with a buffered disk, because only then can it detect a missing fsync.
     let keeps_responses = environment.network == NetworkKind::Set && environment.drops == 0;
     if keeps_responses || environment.disk == Disk::Buffered {
         properties.push(Property::holds(

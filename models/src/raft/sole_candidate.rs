@@ -32,7 +32,7 @@ pub(super) fn liveness<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Mode
         0
     };
     let losses = u16::from(environment.drops) + u16::from(crashes);
-    // These options need election timers on other servers. With `pre_vote` or `ignores_candidates`,
+    // These options need election timers on the other servers. With Pre-Vote or leader stickiness,
     // a follower abandons its leader only on a timeout. A leadership transfer adds a candidate.
     let needs_other_timers =
         parameters.pre_vote || parameters.ignores_candidates || parameters.transfers > 0;

@@ -39,8 +39,8 @@ pub fn is_late<M: StateMachine>(
     }
 }
 
-/// Whether a server with the persistent state `durable` will always reject `request`. A rejection
-/// has an effect only if its term is higher than the requester's.
+/// Whether a server with the persistent state `durable` will always reject `request`. The rejection
+/// can still affect a requester whose term is lower.
 pub fn is_rejected<M: StateMachine>(
     request: &Message<M>,
     from: ProcessId,

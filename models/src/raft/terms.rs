@@ -52,8 +52,8 @@ pub fn canonical_with_gaps<P: AnyRaft>(
     })
 }
 
-/// A `Number` is a pair `(term, kind)`. This extra kind marks the current term of a server that is
-/// up or may recover. Such pairs determine which terms are stale, but are not themselves renamed.
+/// A marker for the current term of a server that is up or may recover, encoded as `(term,
+/// OF_SERVER)`. All terms below the lowest marked term are stale.
 const OF_SERVER: u16 = u16::MAX;
 
 /// Finds and renames the terms in Raft servers and messages.

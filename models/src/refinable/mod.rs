@@ -16,8 +16,8 @@ pub(crate) mod settles;
 pub(crate) use restarts::Restarts;
 pub(crate) use settles::Settles;
 
-/// The maximum number of voters that `--refinement` supports. The limit is low, because checking
-/// the abstract protocol enumerates all quorums, and checking its axioms enumerates all pairs.
+/// The maximum number of voters that `--refinement` supports. The limit is low, because the check
+/// enumerates all pairs of quorums.
 const VOTERS_MAX: u16 = 11;
 
 /// The parameters of the refinement check.

@@ -10,10 +10,10 @@ use super::Refinement;
 use crate::framework::Framework;
 use crate::system::{Application, Environment, Settling, System, settle};
 
-/// `--liveness` tries several sets of flags in order, and prefers this flag.
+/// The first set of flags that `--liveness` tries.
 pub(crate) const SETTLES: &str = "--settles true";
 
-/// The choice of partial synchrony on an unreliable network.
+/// The command-line flag `--settles`.
 #[derive(Args, Clone, Debug, Default, Eq, PartialEq, Serialize)]
 pub(crate) struct Settles {
     /// Check liveness on an unreliable network that eventually becomes synchronous

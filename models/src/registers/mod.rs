@@ -63,8 +63,8 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// True if a `Decision` reply cannot affect `node`. Until then, the node's old requests are not
-    /// obsolete, because a peer that knows the chosen value answers them with a `Decision`.
+    /// Whether `node` would ignore a `Decision`. Until it would, its old requests still matter,
+    /// because a peer may answer them with a `Decision`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -185,7 +185,7 @@ impl<P: AnyRegisters> Application<P> for Clients {
         };
         match message {
             paxos::Message::Decision { .. } => !self.decisions,
-            // Without `decisions`, only a node with a client needs to learn from `Accepted`.
+            // If nodes do not exchange decisions, a node without a client need not learn the value.
             paxos::Message::Accepted { .. } => !self.decisions && !self.is_asked(envelope.to),
             _ => false,
         }
@@ -220,10 +220,10 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A read's `Poll` and `Vote` messages can be obsolete only if the read is in `history`.
+    /// A read's messages can be obsolete only after its client has invoked the read.
     ///
-    /// The node's state is not enough, because it does not distinguish a finished read from a
-    /// future one. A client never repeats a read, even if the read is lost in a crash.
+    /// The node's state cannot show this, because it looks the same before and after a read. A
+    /// client never repeats a read, even if the read is lost in a crash.
     fn is_past_for_view(
         &self,
         _: usize,

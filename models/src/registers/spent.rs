@@ -1,5 +1,5 @@
-//! Rules for discarding obsolete ("spent") messages of the registers. A message is obsolete once
-//! its delivery can no longer have any effect.
+//! Rules for discarding the registers' obsolete messages, whose delivery can no longer have any
+//! effect.
 
 use quorate::paxos::{self, Ballot, Progress};
 use quorate::registers::{Kept, Message, Register, Role};
@@ -20,8 +20,8 @@ pub const RULES: usize = 2;
 
 /// Whether the sender's state allows `rule` to discard `message` as obsolete.
 ///
-/// The receiver may answer `message` by sending the chosen value. `is_answered_in_vain` may return
-/// true only if `sender` would ignore that answer.
+/// The receiver may answer `message` by sending the chosen value. The callback
+/// `is_answered_in_vain` tests whether the sender would ignore that answer.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,
@@ -91,8 +91,8 @@ fn has_promised<P: AnyRegisters>(
     }
 }
 
-/// True if `node` has stored the chosen value, or if its proposer is permanently past the phases of
-/// `ballot` that satisfy `progress`.
+/// Whether `node` will never again work on `ballot` in a phase for which `progress` is true. This
+/// includes a node that has stored the chosen value.
 fn is_past<P: AnyRegisters>(
     node: Knowledge<'_, P>,
     key: Key,

@@ -46,7 +46,7 @@ impl Debug for Row {
     }
 }
 
-/// One model per replication technique. As a `const`, it would be recompiled by dependent crates.
+/// One model per replication technique. This is a static so that the models are compiled only once.
 pub static WAYS: [&dyn AnyReplication; 7] = [
     PRIMARY,
     CENTRE,

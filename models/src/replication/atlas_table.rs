@@ -309,8 +309,8 @@ pub fn steps(property: &PropertyReport) -> usize {
     run.map_or(0, |run| run.steps.len())
 }
 
-/// The report on the guarantee `promise`, or `None` if it was not checked. A guarantee is skipped
-/// if it does not apply, or if a checked guarantee implies it.
+/// The report on one guarantee, or `None` if it was not checked. A guarantee is skipped if it does
+/// not apply, or if a checked guarantee implies it.
 pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyReport> {
     let mut properties = report.properties.iter();
     properties.find(|property| property.name == promise.name())

@@ -73,13 +73,13 @@ pub struct Attacks {
 }
 
 impl Attacks {
-    /// The number of runs that violate the guarantee `what`, and the length of the shortest.
+    /// The number of runs that violate a guarantee, and the length of the shortest.
     fn given_up(&self, what: GivenUp) -> Option<(usize, usize)> {
         let shortest = self.run(what)?;
         Some((self.runs(what).count(), shortest.steps.len()))
     }
 
-    /// The shortest run that violates the guarantee `what`.
+    /// The shortest run that violates a guarantee.
     fn run(&self, what: GivenUp) -> Option<&RunReport> {
         let runs = self.runs(what);
         runs.min_by_key(|run| run.steps.len())

@@ -42,8 +42,8 @@ pub fn model<O: Object, P: Replicated<O>>(
     let promises = Promise::all().filter(|promise| {
         // `AtOnce` implies `Available`, so there is no need to check both.
         let is_needless = *promise == Promise::Available && scenario.expects(Promise::AtOnce);
-        // Consensus protocols (`terms > 0`) need accurate timers for a liveness check. Otherwise
-        // votes could split forever (`raft split-votes`), and the term bound would hide such runs.
+        // Consensus protocols need accurate timers for a liveness check. Otherwise votes could
+        // split forever, and the bound on terms would hide such runs.
         let is_of_fair_runs = matches!(promise, Promise::Available | Promise::Convergent);
         let is_accurate = scenario.environment.timers == Timers::Accurate;
         let is_undecided = is_of_fair_runs && scenario.terms > 0 && !is_accurate;

@@ -26,7 +26,7 @@ pub struct Clients<O = Registers> {
     pub objects: O,
     /// The possible workloads. Each run chooses one in its initial state.
     pub workloads: Vec<Workload>,
-    /// Whether the search discards spent messages, which can no longer have any effect.
+    /// Whether the search discards obsolete messages, which can no longer have any effect.
     pub forgets_spent: bool,
     /// Whether processes crash.
     pub crashes: bool,

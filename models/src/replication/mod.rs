@@ -44,10 +44,10 @@ pub type Key = char;
 /// A written value. Each write has a distinct value.
 pub type Value = u8;
 
-/// The index of the rule that discards a message once its client request has finished.
+/// A rule for obsolete messages: discard a message once its client request has finished.
 pub const BY_REQUEST: usize = 0;
-/// The index of the rule that discards a message once the replica data in it is already known. Only
-/// models without crashes use this rule, because a crash can make the message useful again.
+/// A rule for obsolete messages: discard a message once its data has been replicated. Only models
+/// without crashes use this rule, because a crash can make the message useful again.
 pub const BY_COPIES: usize = 1;
 
 /// A replication protocol, with the hooks that its model needs.
@@ -98,12 +98,12 @@ pub trait Replicated<O: Object>:
         None
     }
 
-    /// Whether the message carries a write to a replica (an `update` step in `features.txt`).
+    /// Whether the message carries a write to a replica. Coverage checks use this.
     fn is_update(_message: &Self::Message) -> bool {
         false
     }
 
-    /// Whether the timer starts a hinted handoff (a `handoff` step in `features.txt`).
+    /// Whether the timer starts a hinted handoff. Coverage checks use this.
     fn is_handoff(_timer: &Self::Timer) -> bool {
         false
     }

@@ -30,7 +30,7 @@ impl World {
 }
 
 impl Cluster {
-    /// Sends the messages in `sent`. A message is lost if there is no connection to its receiver.
+    /// A message is lost if there is no connection to its receiver.
     pub(super) fn send(&self, world: &mut World, from: ProcessId, sent: Sent) {
         for (to, message) in sent.0 {
             self.change_messages(world, (from, to), |messages| messages.push(message));

@@ -27,8 +27,8 @@ pub(super) enum Host {
     Empty,
     Stopped(Store),
     Running(Process),
-    /// The node never runs again. Either the cluster removed or rejected it, or it stopped itself
-    /// after learning that a peer knows it by a different disk id.
+    /// The node never runs again. The cluster removed or rejected it, or it stopped after learning
+    /// that its disk had been replaced.
     Retired,
 }
 

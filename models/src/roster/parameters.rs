@@ -53,7 +53,8 @@ pub struct Parameters {
     /// Number of connections that break, and lose their messages
     #[arg(long, value_name = "COUNT")]
     pub drops: u8,
-    /// Nodes of which one may lose its disk, and is then started like a new node (or none)
+    /// Nodes that may lose their disk, or none; at most one does, and it then starts like a new
+    /// node
     #[arg(long, value_name = "IDS")]
     pub wipes: String,
     /// Whether the wiped node is cut off from its peers for some time

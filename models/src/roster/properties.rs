@@ -129,8 +129,8 @@ fn stored(log: &Log<Result<u8, Update>>, snapshot: Option<&Snapshot<Machine>>) -
     Written(in_log.chain(in_snapshot).fold(0, |all, value| all | value))
 }
 
-/// The memberships that are in effect or may take effect. These are the committed membership, and
-/// the newest membership of each node that has uncommitted updates to the roster (the member list).
+/// The memberships that are in effect or may take effect: the committed one, and each node's newest
+/// uncommitted one.
 fn memberships<'a>(model: &'a Cluster, world: &'a World) -> impl Iterator<Item = Membership> + 'a {
     let current = world.originals().map(|(_, process)| &process.raft);
     let version = world.roster.version;

@@ -128,9 +128,9 @@ impl Cluster {
         }
     }
 
-    /// True if `node` has lost its disk and restarts without asking the leader to admit it. This
-    /// needs `--forced`, unless `node` was the only initial member. Without the flag, the node
-    /// would fail its start-up handshake with the other initial members.
+    /// Whether `node` has lost its disk and restarts without asking to rejoin. The other initial
+    /// members normally prevent this, so it requires `--forced` or a cluster that began with one
+    /// node.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -260,8 +260,8 @@ impl Cluster {
         self.send(world, node, sent.unwrap_or_default());
     }
 
-    /// Fires `Timer::Heartbeat` at every follower that has lost its leader, then `Timer::Election`
-    /// at `candidate`. `Timer::Heartbeat` comes first because it is the minimum election timeout.
+    /// Starts an election at `candidate`. First expires the minimum election timeout
+    /// (`Timer::Heartbeat`) of every follower that has lost its leader, so that it can vote.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();

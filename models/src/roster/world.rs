@@ -45,7 +45,7 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The last committed roster. If a `relocation` is pending, its addresses are already applied.
+    /// The last committed roster, with the new addresses if the cluster is being relocated.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.

@@ -82,7 +82,7 @@ pub fn instances() -> Vec<Instance<Parameters>> {
         ],
         ..Parameters::of(sketch, members)
     };
-    // With 2 nodes, a node wins with its own vote alone, so `CAN_ELECT` is not violated.
+    // With 2 nodes, the flawed majority rule lets a node elect itself, so `CAN_ELECT` holds.
     let elects_itself = |mut parameters: Parameters| {
         parameters.breaks.retain(|claim| *claim != CAN_ELECT);
         parameters

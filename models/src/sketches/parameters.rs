@@ -50,7 +50,7 @@ pub enum Which {
     Paxos(Compares),
 }
 
-/// The parameters of a model. The sketch is the instance's; each other one is a flag on the command line.
+/// The parameters of a model. The instance selects the sketch, and flags set the rest.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Parameters {
     /// The sketch.
@@ -72,7 +72,7 @@ pub struct Parameters {
     #[command(flatten)]
     #[serde(flatten)]
     pub environment: Environment,
-    /// The claims that are expected to fail, by name. With other parameters others may fail.
+    /// The names of the properties that these parameters are expected to violate.
     #[arg(skip)]
     #[serde(skip)]
     pub breaks: Vec<&'static str>,

@@ -373,7 +373,8 @@ pub type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
 properties! {
-    /// In Raft a vote is for one term (§5.2), so that each term may have a leader.
+    /// Some server can always be elected. Real Raft ensures this by granting a new vote in each
+    /// term (§5.2).
     pub CAN_ELECT = "if no server leads, some server can still get a vote of another",
         title "If there is no leader, a candidate can still get a vote";
 }

@@ -193,8 +193,8 @@ pub fn properties<P: AnyTwoPhaseCommit>(parameters: &Parameters) -> Vec<Property
         .collect()
 }
 
-/// Returns `DOUBT_ENDS` (eventually no running participant is `Prepared`) with its assumptions.
-/// Faults must end and the coordinator must recover, but half of the participants may stay down.
+/// The liveness property that no running participant stays in doubt. It assumes that faults end and
+/// that the coordinator recovers. Half of the participants may stay down.
 pub(super) fn goals<P: AnyTwoPhaseCommit>(
     parameters: &Parameters,
 ) -> (Vec<Property<Model<P>>>, Settling<P>) {

@@ -11,8 +11,8 @@ pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// Changes the timers that a step sets or cancels. The `State` argument is the state before the
-/// step. `Ranges` gives each timer's possible durations in the state after the step.
+/// A hook that changes a step's timers. It receives the state before the step, and the normal range
+/// of each timer's duration.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 

@@ -266,7 +266,8 @@ pub fn check(
     settings.options.progress = Some(&progress);
     settings.options.interrupt = Some(&interrupt::FLAG);
     settings.fails_fast = true;
-    // By default, check only the property in `breaks`, because another might be violated first.
+    // By default, check only the property that the mutant should violate. Otherwise the search
+    // could stop at another violation first.
     let target = mutant.map(|it| [it.breaks]);
     settings.properties = properties.or(target.as_ref().map(|it| &it[..]));
     if search.search == "full" {
@@ -359,7 +360,7 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // `restrictions` normally mentions the postponed timers, but is empty after an early stop.
+    // A search that stops early reports no restrictions, so print this assumption separately.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
@@ -416,8 +417,8 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // Print `reason` only for an expected result or a missed deadline (`is_late`). In other
-            // cases, the run's printed final state already explains the violation.
+            // Explain expected violations and missed deadlines. Other violations are evident from
+            // the run's final state.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

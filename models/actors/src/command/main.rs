@@ -236,7 +236,8 @@ fn note_unused_flags(matches: &ArgMatches) {
     }
 }
 
-/// Replaces clap's misleading tip (`--search`) for `--stateright`, a `cargo models explore` flag.
+/// Users may try `--stateright`, which only `cargo models explore` has. This function replaces
+/// clap's misleading suggestion of `--search`.
 fn with_better_tip(mut error: clap::Error) -> clap::Error {
     if error.get(ContextKind::InvalidArg) == Some(&ContextValue::String("--stateright".into())) {
         let tip =

@@ -30,8 +30,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     }
     let sizes = |model: &Model| {
         let first = match model {
-            // `early_safety` checks safety only before stabilisation, which halves the cost for
-            // these models. JSON output keeps the complete check for backward compatibility.
+            // Check safety only before stabilisation, which halves the cost for these models. JSON
+            // output keeps the complete check for backward compatibility.
             Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
                 model.clone().with_early_safety(true)
             }

@@ -66,8 +66,7 @@ impl Inputs {
                 continue;
             }
             let (files, errors) = (inputs.files.len(), inputs.errors.len());
-            // If an earlier argument already found a history in this directory, finding no new one
-            // is not an error.
+            // Arguments may overlap, so a directory's histories may all have been found already.
             let is_repeat = {
                 let directory = canonical(path);
                 let next = inputs.found.range(directory.clone()..).next();

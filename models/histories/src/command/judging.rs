@@ -179,8 +179,8 @@ impl Judging {
         let mut models = Models::default();
         for model in Consistency::ALL {
             report.stage(model);
-            // Skip the search if earlier verdicts imply this one, unless `model` is specific to
-            // registers. In that case, the search must test whether `model` applies to the history.
+            // Skip the search if earlier verdicts imply this one. Never skip a model that is only
+            // for registers, because it may not apply to this history.
             let holds = match models.implied(model) {
                 Some(holds) if !model.is_of_registers() => Some(holds),
                 implied => match history.satisfies(model, self.budget) {

@@ -224,8 +224,8 @@ impl<'a> Report<'a> {
         });
     }
 
-    /// Finishes reporting a verdict. The table format prints `hints` as notes. The JSON format
-    /// prints one line with `answer` and `hints`. `part` is `(object name, operation count)`.
+    /// Prints the hints that follow a verdict, or the whole verdict as one line of JSON. `part` is
+    /// the object's name and its number of operations.
     fn end(&self, part: (Option<&str>, usize), answer: Answer<'_>, hints: &Hints) {
         let initial = (hints.initial.as_ref()).map(|initial| AsEdn(initial).to_string());
         let (effect, violation) = match answer {

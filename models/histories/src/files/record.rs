@@ -42,7 +42,7 @@ pub(crate) struct Record {
     /// Whether the event has Jepsen's mark `:final? true`.
     pub is_final: bool,
     pub is_json: bool,
-    /// True for the invocation of a read if only its completion event names the key.
+    /// True if this event invokes a read without a key. The read's completion names the key.
     pub lacks_key: bool,
 }
 

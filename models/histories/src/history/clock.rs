@@ -79,8 +79,8 @@ impl Clock {
 
     /// Orders the events totally, by giving each a distinct `Moment`.
     ///
-    /// A `Moment` is a timestamp if `uses_times` is set and every event has an integer timestamp.
-    /// It is raised, if needed, to 1 ns after the previous one. Otherwise it is a sequence number.
+    /// Moments are timestamps if `uses_times` is set and every event has an integer timestamp.
+    /// Equal timestamps are moved 1 ns apart. Otherwise moments are sequence numbers.
     pub fn finish(
         self,
         uses_times: bool,

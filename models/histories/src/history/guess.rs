@@ -262,8 +262,8 @@ pub(super) fn object(
             }
             Function::Add if event.kind == EventKind::Invoke => match &event.value {
                 Datum::Integer(_) | Datum::Nil => has_adds = true,
-                // A fraction may be meant for a counter. Counters reject fractions, but that error
-                // is clearer than the one from checking the history as a set.
+                // Treat a fraction as a counter's increment. The user then gets a clear error,
+                // because counters accept only integers.
                 Datum::Other(value) if value.parse::<f64>().is_ok() => has_adds = true,
                 _ => return Ok(ObjectKind::Set),
             },

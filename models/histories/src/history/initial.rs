@@ -59,8 +59,7 @@ pub(super) trait Initial: Notation + NilReads {
     /// Whether the object consists of registers, each of which can have its own initial value.
     const HAS_REGISTERS: bool = false;
 
-    /// True if the register keys appear inside each operation, as in a transaction. The operation
-    /// then needs no separate object key.
+    /// True if one operation can name several registers, as a transaction does.
     const HAS_INNER_KEYS: bool = false;
 
     fn initial_value(&self, _: &Data) -> Option<Datum> {
@@ -189,8 +188,8 @@ impl Initial for MultiRegister<DatumId> {
         call.request.iter().map(key).collect()
     }
 
-    /// Guesses each register's initial value: the first value that was read before any write of
-    /// that value began. If the register has no such value, uses the result of its first read.
+    /// Guesses each register's initial value: the first value that was read before anyone tried to
+    /// write it. Falls back to the result of the register's first read.
     fn alternatives(
         &self,
         operations: &[Call<Self>],

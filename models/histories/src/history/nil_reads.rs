@@ -7,8 +7,8 @@ use quorate::consistency::{
 
 use crate::datum::DatumId;
 
-/// Implements `--ignore-nil-reads` for an object type. The default implementation keeps all reads.
-/// Use it if Knossos treats nil as an ordinary value of the type.
+/// Implements `--ignore-nil-reads` for an object type. The default keeps all reads, which suits
+/// types in which nil is an ordinary value.
 pub(super) trait NilReads: Specification + Sized {
     const IGNORES_NIL_READS: bool = false;
 

@@ -198,13 +198,13 @@ struct Builder<'a, S: Notation> {
     /// [`finish`](Self::finish) converts them to logical timestamps.
     operations: Vec<Call<S>>,
     failed: Vec<usize>,
-    /// For each queue drain, its index in `operations` and one response per drained element. The
-    /// entry in `operations` stands for the final dequeue, which finds the queue empty.
+    /// The results of the `drain` operations, which empty a queue. Each pair holds the drain's
+    /// index in `operations`, and the elements that it removed.
     drained: Vec<(usize, Vec<S::Response>)>,
 }
 
-/// The logical time between consecutive events in a history with `drain` operations. A drain is
-/// split into one dequeue per element, and each dequeue needs two timestamps within this gap.
+/// The logical time between consecutive events, if the history drains a queue. The gap leaves room
+/// to insert one dequeue (two events) for each drained element.
 const DRAIN_SPACING: Moment = 2 * ELEMENTS_MAX as Moment + 2;
 
 impl<S: Notation> Builder<'_, S> {

@@ -80,7 +80,7 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
             specification = specification.inferred(&paired.operations);
         }
         None => {}
-        // The history has no keys, so the `--initial` map is itself the object's initial value.
+        // The history has only one object, so the whole map is that object's initial value.
         Some(_) if !has_keys => specification = new(given, &mut data)?,
         Some(_) if is_a_value => {
             specification = new(given, &mut data)?;
@@ -217,8 +217,8 @@ impl<S: Initial> Typed<S> {
         ranked(told.collect())
     }
 
-    /// Tests two explanations of a violation: a wrong initial value, and an arbitrary order of
-    /// events with equal timestamps. `holds` reruns the check for each explanation.
+    /// Tests whether a violation is due to a wrong initial value, or to the order of events with
+    /// equal timestamps. The callback `holds` repeats the check.
     fn hints_by(&self, operations: &[Call<S>], uses_real_time: bool, holds: Check<'_, S>) -> Hints {
         Hints {
             initial: self.satisfying_initial(operations, holds),

@@ -19,7 +19,7 @@ pub(crate) enum Workload {
     Set,
     /// No element is duplicated, or lost after it was acknowledged or read
     SetFull,
-    /// Maelstrom's grow-only set: set-full, and the final reads agree
+    /// Maelstrom's grow-only set: like set-full, but the final reads must also agree
     GSet,
     /// The same as g-set
     Broadcast,

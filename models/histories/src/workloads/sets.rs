@@ -45,8 +45,9 @@ impl Workloads for Set<DatumId> {
         let mut elements: HashMap<DatumId, Element> = HashMap::new();
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
-        // True if an element that the last successful read omits counts as lost. If that process
-        // attempted a later read, the omission may be mere staleness. `set-full` always counts it.
+        // Whether an element is lost if the last successful read omits it. If the same process
+        // later tried to read again, the element may only have been delayed. `set-full` ignores
+        // that case.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {

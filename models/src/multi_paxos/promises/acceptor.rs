@@ -124,8 +124,8 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    // A server that takes a snapshot need not flush it if a leader is known. The election is then
-    // over, so no candidate will fetch a snapshot in this ballot.
+    // A server may write its own snapshot lazily once a leader is known, because no candidate will
+    // ask for it in this ballot.
     let may_be_lazy =
         matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
     let stored = if may_be_lazy { &written } else { &forced };

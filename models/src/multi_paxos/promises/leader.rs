@@ -9,8 +9,8 @@ use quorate::replicated_log::{
 
 use super::{Step, current_from, has_value, in_ballot, indexed, is_quorum, leader, responses};
 
-/// Returns `(slot, round)` as known to the leader after `step`. `server` has stored this ballot's
-/// entries up to `slot`, and has acknowledged heartbeats up to `round`. Reads depend on `round`.
+/// The highest slot and the highest heartbeat round that `server` has acknowledged to the leader,
+/// up to and including `step`.
 pub(super) fn reported(step: &Step<'_>, server: ProcessId) -> (Slot, u64) {
     let Some(leader) = in_ballot(step).and_then(leader) else {
         return (0, 0);
@@ -109,7 +109,7 @@ pub(super) fn confirms_reads(step: &Step<'_>, servers: u16) -> bool {
         Input::Submit(Request::Read(reads)) => &reads[..],
         _ => &[],
     };
-    // Each read waits for a (heartbeat round, commit index). `fresh` is that pair for a new read.
+    // The heartbeat round and the commit index that a new read must wait for.
     let fresh = old.map_or((0, 0), |it| (it.round + 1, before.commit.max(it.recovered)));
     let waiting = pending(old).map(|(ticket, it)| (ticket, (it.round, it.index)));
     let mut all = waiting.chain(submitted.iter().map(|(ticket, ())| (*ticket, fresh)));

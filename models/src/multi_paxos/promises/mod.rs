@@ -173,8 +173,8 @@ fn matches_snapshot(state: &State<Register>, span: &Span) -> bool {
     (state.snapshot.iter()).any(|it| it.last.term == span.ballot && it.last.index <= span.through)
 }
 
-/// Returns the last slot to skip when comparing `span` with the log. Compacted slots are skipped
-/// only if the snapshot matches `span`.
+/// The slot after which `span` must be compared with the log. Compacted slots need no comparison if
+/// the snapshot matches `span`.
 fn backed_from(state: &State<Register>, span: &Span) -> Slot {
     match matches_snapshot(state, span) {
         true => span.after.max(state.log.before()),

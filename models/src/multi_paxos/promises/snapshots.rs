@@ -74,9 +74,9 @@ pub(super) fn asks_before_it_resends(step: &Step<'_>) -> bool {
         || (step.sent()).all(|(_, it)| !matches!(it, Message::Install { .. }))
 }
 
-/// Checks that servers avoid needless snapshot transfers. A `Span` summarises votes as a slot range
-/// and a ballot. An acceptor must not send its snapshot if the candidate's votes (`held`) match it.
-/// A new leader's `inherited` span must match its snapshot if the snapshot covers all chosen slots.
+/// Checks that servers avoid needless snapshot transfers. An acceptor must not send its snapshot to
+/// a candidate that has the same votes. If a new leader's snapshot covers all chosen slots, the
+/// leader must remember which votes the snapshot replaced.
 pub(super) fn offers_spans(step: &Step<'_>) -> bool {
     let after = step.after;
     match current(step) {

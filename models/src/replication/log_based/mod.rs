@@ -67,8 +67,8 @@ impl Replicated<object::Registers> for AnyLogBased {
     }
 
     /// A forwarded write is obsolete once its sender stops waiting for it, because the write has
-    /// then been committed and applied. This reasoning fails if the sender can crash, so it is used
-    /// only if `rule` is [`BY_COPIES`], which assumes no crashes.
+    /// then been committed and applied. This holds only without crashes, as the rule [`BY_COPIES`]
+    /// assumes.
     fn is_past_for_sender(
         rule: usize,
         envelope: &Envelope<Message<Key, Value>>,

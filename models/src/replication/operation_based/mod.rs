@@ -89,8 +89,8 @@ where
     }
 }
 
-/// True if `me`, in state `process`, knows that its first `number` updates have reached `other`.
-/// Reads volatile state only if `rule` is `BY_COPIES`, because that rule assumes no crashes.
+/// Whether a process knows that its first `number` updates have reached `other`. Volatile state
+/// counts only under the rule `BY_COPIES`, which assumes no crashes.
 fn is_told<T: DataType>(
     rule: usize,
     process: Knowledge<'_, AnyOperationBased<T>>,

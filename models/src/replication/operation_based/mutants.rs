@@ -6,8 +6,8 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// The OR-set protocol. Mutants that alter effects, recovery or timers work only with this type.
-/// Mutants that override a `Rules` method work with other CRDTs too.
+/// The OR-set protocol. Most kinds of mutant are defined only for this CRDT. Mutants that override
+/// a `Rules` method work with the others too.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

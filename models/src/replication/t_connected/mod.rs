@@ -103,8 +103,8 @@ fn is_pending(process: Knowledge<'_, AnyTConnected>, ticket: Ticket) -> bool {
     state.is_some_and(|state| state.pending.contains_key(&ticket))
 }
 
-/// The argument `includes` is the vector clock of a version V of `key`. True if the central process
-/// has a newer version than V, or if it knows that `process` has acknowledged V.
+/// Whether an acknowledgement from `process` would be redundant: the central process has already
+/// received it, or has a newer version. `includes` is the acknowledged version's vector clock.
 fn has_acknowledged(
     rule: usize,
     centre: Knowledge<'_, AnyTConnected>,

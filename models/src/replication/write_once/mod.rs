@@ -32,7 +32,7 @@ pub type Registers = registers::Registers<Key, Value, &'static dyn Rules>;
 /// The common type of the correct protocol and its mutants.
 pub type AnyWriteOnce = Mutated<Registers>;
 
-// Rule indices are passed unchanged to `spent` (which finds obsolete messages), so they must match.
+// This model reuses the registers' rules for obsolete messages, so the rule numbers must match.
 const _: () = assert!(BY_REQUEST == spent::SETTLED && BY_COPIES == spent::PAST);
 
 impl Replicated<WriteOnceRegisters> for AnyWriteOnce {
