@@ -10,13 +10,13 @@ use quorate_checker::{Exploration, Fairness, Options, Panic, Property, Run, Sett
 
 use super::outlines::outlines;
 use super::subsumed;
-use crate::ids::inquiry::Violation;
 use crate::ids::model::{
     Assumption, Class, ClassStep, IdModel, IdRun, Network, Outline, Predicate, Reduction, Subject,
     claimed,
 };
-use crate::ids::renumbering::NumberCode;
+use crate::ids::renumbering::NumberCallbacks;
 use crate::ids::scope::address;
+use crate::ids::spent_check::Violation;
 use crate::ids::state::State;
 use crate::ids::subsumption::Mode;
 use crate::ids::{self, Id, IdSystem};
@@ -33,12 +33,12 @@ pub trait Searchable: OfSystem + sealed::Sealed {}
 impl<M: OfSystem + sealed::Sealed> Searchable for M {}
 
 mod sealed {
-    use super::{CanonicalForm, NumberCode, OfSystem, StateOf};
+    use super::{CanonicalForm, NumberCallbacks, OfSystem, StateOf};
 
     pub trait Sealed: OfSystem {
         fn canonical_form(&self) -> Option<CanonicalForm<Self::Protocol, Self::Application>>;
 
-        fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
+        fn number_code(&self) -> Option<Box<dyn NumberCallbacks + '_>>;
 
         fn state_of(state: StateOf<Self>, canonical: impl FnOnce() -> StateOf<Self>)
         -> Self::State;
@@ -50,7 +50,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Syst
         None
     }
 
-    fn number_code(&self) -> Option<Box<dyn NumberCode + '_>> {
+    fn number_code(&self) -> Option<Box<dyn NumberCallbacks + '_>> {
         None
     }
 
@@ -64,7 +64,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
         Some(Quotient::canonical_form(self))
     }
 
-    fn number_code(&self) -> Option<Box<dyn NumberCode + '_>> {
+    fn number_code(&self) -> Option<Box<dyn NumberCallbacks + '_>> {
         Some(Box::new(Numbered(&self.model, self.model.numbering?.0)))
     }
 
@@ -197,7 +197,7 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         }
     }
 
-    fn number_code(&self) -> Option<Box<dyn NumberCode + '_>> {
+    fn number_code(&self) -> Option<Box<dyn NumberCallbacks + '_>> {
         M::number_code(self.model)
     }
 

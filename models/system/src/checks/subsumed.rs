@@ -127,7 +127,7 @@ pub(super) fn explore<'a>(
 }
 
 fn beginning(model: &IdModel<'_>, subsumed: &Subsumed<'_>, number: Number) -> Option<IdRun> {
-    let (initial, _, mut actions) = replay::way(model.model.0, &subsumed.kept, number)?;
+    let (initial, _, mut actions) = replay::run_to(model.model.0, &subsumed.kept, number)?;
     actions.truncate(Growth::STEPS_MAX);
     let (system, mut states) = (model.model.0.system(), vec![initial]);
     for action in &actions {

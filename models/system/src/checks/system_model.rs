@@ -17,9 +17,9 @@ use quorate_checker::{Claimed, End, Options, Run, Search, Settings};
 use super::subject::{Searchable, Typed, explore_ids};
 use super::subsumed::{self, Notes};
 use super::{facts, settled};
+use crate::ids::features::are_exercised_together;
 use crate::ids::invariants::Invariants;
 use crate::ids::model::{IdModel, Reduction, Subject, claimed, describe_turns, outlines};
-use crate::ids::signs::are_shown_together;
 use crate::ids::subsumption::Mode;
 use crate::ids::subsumption::admission::{Declined, admit};
 use crate::model::shown::Processes;
@@ -35,7 +35,7 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// Keeps obsolete messages in flight, and adds a property to check that they have no effect. If
+    /// Keeps spent messages in flight, and adds a property to check that they have no effect. If
     /// `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
@@ -235,7 +235,7 @@ impl SystemModel {
         built
     }
 
-    /// Checks that obsolete (*spent*) messages have no effect. Returns the seconds taken and the
+    /// Checks that spent messages have no effect. Returns the seconds taken and the
     /// verdict. If the check fails and `options` is given, searches for a counterexample.
     fn check_spent(
         &self,
@@ -247,11 +247,11 @@ impl SystemModel {
             return None;
         }
         let ask = || {
-            let inquired = subject.system().check_forgetting();
-            let violation = inquired.violation.map(|found| subject.violation(found));
-            (inquired.messages, violation)
+            let result = subject.system().check_forgetting();
+            let violation = result.violation.map(|found| subject.violation(found));
+            (result.messages, violation)
         };
-        // `whole` keeps obsolete messages. It is built lazily, as only a counterexample needs it.
+        // `whole` keeps spent messages. It is built lazily, as only a counterexample needs it.
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
@@ -325,7 +325,7 @@ impl SystemModel {
         }
         if let Some((_, mut verdict)) = spent {
             // `address` links to the web Explorer, which cannot replay this counterexample. The run
-            // needs obsolete messages, and the Explorer keeps those only for mutants.
+            // needs spent messages, and the Explorer keeps those only for mutants.
             verdict.address = None;
             check.properties.push(verdict);
         }
@@ -382,7 +382,7 @@ impl SystemModel {
             && (self.0)().prefers_merging()
     }
 
-    /// Checks a mutant in which a supposedly obsolete (spent) message has an effect. This needs an
+    /// Checks a mutant in which a supposedly spent message has an effect. This needs an
     /// exhaustive search.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
@@ -403,8 +403,8 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model in which to search for a violation of `property`. For `SPENT` ("obsolete
-    /// messages have no effect"), the model must keep obsolete messages in flight.
+    /// Builds the model in which to search for a violation of `property`. For `SPENT`,
+    /// the model must keep spent messages in flight.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),
@@ -440,7 +440,7 @@ impl Runner for SystemModel {
     }
 
     fn shows_all(&self, signs: &[Sign], states_max: usize) -> Option<bool> {
-        are_shown_together(&*(self.0)().subject(), signs, states_max)
+        are_exercised_together(&*(self.0)().subject(), signs, states_max)
     }
 
     fn open(&self, mutant: Option<&MutantSummary>) -> Exhibit {

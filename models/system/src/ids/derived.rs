@@ -1,8 +1,8 @@
 //! Keys for the results that are cached on an interned value, such as a process or an outbox.
 
 use super::Id;
+use super::atomic_map::AtomicMap;
 use super::index::ID_BITS;
-use super::row::Row;
 
 /// The kinds of results that an interned value caches in its `derived` field.
 #[derive(Clone, Copy)]
@@ -19,9 +19,9 @@ pub enum Derived {
     CrashLosses,
     /// The index of an `InternedOutbox`: a copy of the outbox that holds messages, not their ids.
     Typed,
-    /// The application's observer state (`View`) after a request is submitted.
+    /// The view after a request is submitted.
     Submitted,
-    /// The application's observer state (`View`) after a list of outputs.
+    /// The view after a list of outputs.
     Outputs,
     /// The list of the value's permuted copies, one for each permutation of the processes.
     Forms,
@@ -35,7 +35,7 @@ pub enum Derived {
     SentOnce,
 }
 
-impl<const INLINE: usize> Row<1, INLINE> {
+impl<const INLINE: usize> AtomicMap<1, INLINE> {
     /// Returns the id that is cached for `kind` and `argument`, and calls `compute` on a miss.
     #[inline]
     pub fn derive(&self, kind: Derived, argument: Id, compute: impl FnOnce() -> Id) -> Id {

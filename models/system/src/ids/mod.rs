@@ -1,9 +1,9 @@
 //! Runs and searches a system on interned ids. This code is not generic, so it is compiled once.
 //!
-//! Each distinct process state, outbox, message and view (application history) has an [`Id`] and a
+//! Each distinct process state, outbox, message and view has an [`Id`] and a
 //! record in the [`Tables`]. A system state is a short vector of ids ([`state`]). A step looks up
 //! the successor of each affected id in a cache. On a miss, it runs the protocol or the application
-//! through [`Code`].
+//! through [`Callbacks`].
 //!
 //! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
 //! therefore computed from values and content hashes, never from ids.
@@ -17,25 +17,25 @@ use std::cmp::Ordering;
 
 use quorate::protocol::{Permutation, ProcessId, TimerKind};
 
+pub mod atomic_map;
 pub mod cache;
 pub mod derived;
-pub mod directory;
+pub mod evaluator;
+pub mod features;
 pub mod index;
-pub mod inquiry;
 pub mod interned;
 pub mod invariants;
-pub mod judge;
 pub mod link;
 pub mod model;
 mod number_tables;
 pub mod orbits;
 pub mod permutations;
+pub mod record_cache;
 pub mod renumbering;
-pub mod row;
 pub mod scope;
 pub mod settling;
-pub mod signs;
 mod spent;
+pub mod spent_check;
 pub mod state;
 pub mod stepper;
 mod steps;
@@ -44,14 +44,14 @@ pub mod tables;
 mod time;
 mod tuples;
 
-use directory::Directory;
-use inquiry::Probed;
 use model::Network;
+use record_cache::RecordCache;
 use renumbering::NumberCache;
 use spent::PastCache;
+use spent_check::Probed;
 use tables::Tables;
 
-/// Identifies an interned value within one system: a process state, outbox, application history,
+/// Identifies an interned value within one system: a process state, outbox, view,
 /// message, timer, request or list.
 pub type Id = u32;
 
@@ -124,24 +124,24 @@ pub struct Outcome {
     pub outputs: Option<Id>,
 }
 
-/// An event that updates the application's history: a submitted request, or the outputs of a step.
+/// A submitted request, or the outputs of a step.
 #[derive(Clone, Copy, Debug)]
-pub enum News {
+pub enum ViewUpdate {
     Submitted(Id),
     Outputs(Id),
 }
 
-/// The part of the state that `Code::past` inspects to decide whether a message is obsolete.
+/// The part of the state that `Callbacks::past` inspects to decide whether a message is spent.
 #[derive(Clone, Copy, Debug)]
-pub enum Party {
+pub enum RuleOperand {
     Sender,
     Receiver,
     View,
 }
 
-/// Something that happened in a step, for reports.
+/// The compact form of one or more [`crate::Event`]s, for reports.
 #[derive(Debug)]
-pub enum Note {
+pub enum IdEvent {
     /// A step of a process: its prior state, its input, and whether the network accepted each
     /// message that it sent.
     Step(Id, Input, Vec<bool>),
@@ -152,14 +152,14 @@ pub enum Note {
 }
 
 /// Callbacks that run the protocol and the application when `Tables` has no cached result.
-pub trait Code {
+pub trait Callbacks {
     /// Returns the state of `process` before it first starts.
-    fn blank(&self, process: ProcessId) -> Id;
+    fn unstarted(&self, process: ProcessId) -> Id;
 
     fn step(&self, process: Id, input: Input) -> Outcome;
 
-    /// Adds `news` to the application history `view`, and returns the new history.
-    fn view_after(&self, view: Id, news: News) -> Id;
+    /// Returns the id of the updated view.
+    fn view_after(&self, view: Id, update: ViewUpdate) -> Id;
 
     /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool;
@@ -182,7 +182,7 @@ pub trait Code {
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Copies the application history `view`, with the post-stabilisation client at step `stage`.
+    /// Copies `view`, with the post-stabilisation client at step `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
     /// Whether `scoped::recorded` properties can see `message`.
@@ -194,11 +194,11 @@ pub trait Code {
     /// Estimates how far `part` has advanced. States with less progress are expanded first.
     fn progress(&self, part: Part) -> u32;
 
-    /// Evaluates the application's rules for obsolete messages. `parts` holds states of `party`.
+    /// Evaluates the application's rules for spent messages. `parts` holds states of `operand`.
     /// Sets bit `r` of `rules[i]` if state `parts[i]` meets rule `r`'s condition for `message`.
-    fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]);
+    fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]);
 
-    /// Returns copies of `sent` whose ballots or terms differ, to test the obsolete-message rules.
+    /// Returns copies of `sent` whose ballots or terms differ, to test the spent-message rules.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
@@ -211,7 +211,7 @@ pub trait Code {
     fn permuted(&self, part: Part, permutation: &Permutation) -> Id;
 }
 
-/// A component of a state. `View` is the application's history.
+/// A component of a state.
 #[derive(Clone, Copy, Debug)]
 pub enum Part {
     Process(Id),
@@ -223,8 +223,8 @@ pub enum Part {
 #[derive(Clone, Copy)]
 pub struct IdSystem<'a> {
     pub tables: &'a Tables,
-    pub code: &'a dyn Code,
-    pub directory: &'a Directory<'a>,
+    pub callbacks: &'a dyn Callbacks,
+    pub record_cache: &'a RecordCache<'a>,
 }
 
 /// Per-thread caches, buffers and options for stepping an [`IdSystem`].
@@ -235,12 +235,12 @@ pub struct Scratch {
     /// A buffer for the result of a trial step, which tests whether a delivery changes the state.
     trial: Vec<Id>,
     /// The event log, if steps are recorded.
-    pub notes: Option<Vec<Note>>,
+    pub id_events: Option<Vec<IdEvent>>,
     /// If set, the predicates that decide whether a timer may fire cannot read the network. The
     /// subsumption search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// If set, the application's history ignores outputs until the post-stabilisation client's
-    /// first request. Set only after stabilisation, and only if no goal reads that history.
+    /// If set, the view ignores outputs until the post-stabilisation client's
+    /// first request. Set only after stabilisation, and only if no goal reads the view.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,
@@ -249,10 +249,10 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// Scratch space that records events in `notes`.
+    /// Scratch space that records events in `id_events`.
     pub fn recording() -> Self {
         Self {
-            notes: Some(Vec::new()),
+            id_events: Some(Vec::new()),
             ..Self::default()
         }
     }
@@ -265,9 +265,9 @@ impl Scratch {
         }
     }
 
-    fn note(&mut self, note: Note) {
-        if let Some(notes) = &mut self.notes {
-            notes.push(note);
+    fn record(&mut self, id_event: IdEvent) {
+        if let Some(id_events) = &mut self.id_events {
+            id_events.push(id_event);
         }
     }
 }

@@ -14,7 +14,7 @@ use quorate_checker::{
 use smallvec::SmallVec;
 use stateright::Model;
 
-use super::renumbering::{Form, NumberCode, Renumberer};
+use super::renumbering::{Form, NumberCallbacks, Renumberer};
 use super::scope::{Reads, Scope};
 use super::state::{Counters, State, hash_parts, part_hashes};
 use super::{Action, Id, IdSystem, Scratch};
@@ -30,7 +30,7 @@ pub trait Subject: Sync {
     fn reduction(&self) -> Reduction;
 
     /// The callbacks that find and rename ballots or terms, for [`Reduction::Numbers`].
-    fn number_code(&self) -> Option<Box<dyn NumberCode + '_>>;
+    fn number_code(&self) -> Option<Box<dyn NumberCallbacks + '_>>;
 
     /// Calls the model's custom canonical-form function: see [`Reduction::Typed`].
     fn canonical(&self, state: &[Id]) -> State;
@@ -64,7 +64,7 @@ pub trait Subject: Sync {
     fn describe(&self, run: &IdRun) -> RunReport;
 
     /// See [`crate::Violation::sentences`].
-    fn violation(&self, violation: super::inquiry::Violation) -> Vec<String>;
+    fn violation(&self, violation: super::spent_check::Violation) -> Vec<String>;
 
     /// See [`crate::System::check_symmetry`].
     fn check_symmetry(&self) -> Option<Vec<String>>;
@@ -242,17 +242,17 @@ impl Unreduced<'_> {
 pub struct Canonicaliser<'a> {
     subject: &'a dyn Subject,
     pub reduction: Reduction,
-    code: Option<Box<dyn NumberCode + 'a>>,
+    callbacks: Option<Box<dyn NumberCallbacks + 'a>>,
 }
 
 impl<'a> Canonicaliser<'a> {
     pub fn of(subject: &'a dyn Subject) -> Self {
         let reduction = subject.reduction();
-        let code = (reduction == Reduction::Numbers).then(|| subject.number_code());
+        let callbacks = (reduction == Reduction::Numbers).then(|| subject.number_code());
         Self {
             subject,
             reduction,
-            code: code.flatten(),
+            callbacks: callbacks.flatten(),
         }
     }
 
@@ -287,8 +287,11 @@ impl<'a> Canonicaliser<'a> {
 
     /// Returns the helper that renames ballots or terms. Requires [`Reduction::Numbers`].
     pub fn renumberer<'b>(&'b self, system: &'b IdSystem<'b>) -> Renumberer<'b> {
-        let code = self.code.as_deref().expect("the system has a numbering");
-        Renumberer { system, code }
+        let callbacks = self
+            .callbacks
+            .as_deref()
+            .expect("the system has a numbering");
+        Renumberer { system, callbacks }
     }
 }
 

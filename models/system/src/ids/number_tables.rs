@@ -3,9 +3,9 @@
 use itertools::Itertools;
 
 use super::Id;
+use super::atomic_map::AtomicMap;
 use super::derived::Derived;
 use super::index::Records;
-use super::row::Row;
 
 /// A ballot or a term, as `(value, tag)`. Canonicalisation may change the value. The model defines
 /// the tag: it may identify the process that owns a ballot, or distinguish kinds of numbers.
@@ -22,17 +22,17 @@ pub struct NumberSet {
     /// The members of the set, in ascending order.
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
-    unions: Row<1, 16>,
+    unions: AtomicMap<1, 16>,
     /// Caches the renaming for states that contain exactly these numbers. The key combines the
     /// requested `Form` with the state's `Counters::crashes` and `Counters::stable`.
-    pub renamings: Row<1, 4>,
+    pub renamings: AtomicMap<1, 4>,
 }
 
 pub struct RenamingRecord {
     /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
     /// Caches the results of `NumberTables::restricted`, keyed by the id of the `NumberSet`.
-    restrictions: Row<1, 16>,
+    restrictions: AtomicMap<1, 16>,
 }
 
 impl NumberTables {
@@ -40,8 +40,8 @@ impl NumberTables {
         let numbers = numbers.into_iter().collect_vec();
         let record = || NumberSet {
             numbers: numbers[..].into(),
-            unions: Row::default(),
-            renamings: Row::default(),
+            unions: AtomicMap::default(),
+            renamings: AtomicMap::default(),
         };
         self.sets.intern(&numbers, |set| &set.numbers, record)
     }
@@ -63,7 +63,7 @@ impl NumberTables {
         let changes = changes.collect_vec();
         let record = || RenamingRecord {
             changes: changes[..].into(),
-            restrictions: Row::default(),
+            restrictions: AtomicMap::default(),
         };
         (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
     }

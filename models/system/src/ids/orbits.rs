@@ -10,10 +10,10 @@ use itertools::Itertools;
 use quorate::protocol::{Permutation, Permute, ProcessId};
 use smallvec::SmallVec;
 
+use super::atomic_map::AtomicMap;
 use super::derived::Derived;
 use super::interned::content_hash;
 use super::permutations::{Ranks, Symmetry};
-use super::row::Row;
 use super::state::{Contents, Counters, State, VIEW, cut_bits, cut_set, parts, parts_mut};
 use super::{Id, IdSystem, Part};
 
@@ -99,17 +99,17 @@ impl<'a> IdSystem<'a> {
         self.process_forms(process).all[at]
     }
 
-    /// Applies the permutation at index `at` to the application's history (`view`).
+    /// Applies the permutation at index `at` to `view`.
     pub fn permuted_view(&self, view: Id, at: usize) -> Id {
         self.view_forms(view).all[at]
     }
 
     /// The permuted copies of `message`, indexed by permutation.
-    pub fn message_forms(&self, message: Id) -> &'a [Id] {
-        let permuted = |_, to: &Permutation| self.code.permuted(Part::Message(message), to);
+    pub fn permuted_messages(&self, message: Id) -> &'a [Id] {
+        let permuted = |_, to: &Permutation| self.callbacks.permuted(Part::Message(message), to);
         let hash = |id| self.tables.message(id).hash;
-        let row = &self.tables.message(message).derived;
-        self.forms(row, permuted, hash).all
+        let derived = &self.tables.message(message).derived;
+        self.forms(derived, permuted, hash).all
     }
 
     fn sorting_permutations(&self, ranks: Ranks) -> &'a [Id] {
@@ -158,16 +158,16 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Returns the permuted copies of a value, and caches them in `row`. The cached list has one
-    /// extra entry at the end: the copy with the smallest hash.
+    /// Returns the permuted copies of a value, and caches them in `derived`. The cached list has
+    /// one extra entry at the end: the copy with the smallest hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,
-        row: &Row<1, INLINE>,
+        derived: &AtomicMap<1, INLINE>,
         permuted: impl Fn(usize, &Permutation) -> Id,
         hash: impl Fn(Id) -> u128,
     ) -> Forms<'a> {
-        let list = row.derive(Derived::Forms, 0, || {
+        let list = derived.derive(Derived::Forms, 0, || {
             let permutations = self.symmetry().permutations.iter().enumerate();
             let mut all = permutations
                 .map(|(at, (to, _))| permuted(at, to))
@@ -182,21 +182,21 @@ impl<'a> IdSystem<'a> {
     }
 
     fn process_forms(&self, process: Id) -> Forms<'a> {
-        let permuted = |_, to: &Permutation| self.code.permuted(Part::Process(process), to);
+        let permuted = |_, to: &Permutation| self.callbacks.permuted(Part::Process(process), to);
         let hash = |id| self.process_hash(id);
         self.forms(&self.process(process).derived, permuted, hash)
     }
 
     fn outbox_forms(&self, outbox: Id) -> Forms<'a> {
         let permuted = |at: usize, _: &Permutation| {
-            self.map_outbox(outbox, &|message| self.message_forms(message)[at])
+            self.map_outbox(outbox, &|message| self.permuted_messages(message)[at])
         };
         let hash = |id| self.outbox_hash(id);
         self.forms(&self.outbox(outbox).derived, permuted, hash)
     }
 
     fn view_forms(&self, view: Id) -> Forms<'a> {
-        let permuted = |_, to: &Permutation| self.code.permuted(Part::View(view), to);
+        let permuted = |_, to: &Permutation| self.callbacks.permuted(Part::View(view), to);
         let hash = |id| self.view_hash(id);
         self.forms(&self.view(view).derived, permuted, hash)
     }

@@ -27,7 +27,7 @@ pub struct Symmetry {
     pub left_out: Vec<&'static str>,
 }
 
-/// For each process, how many interchangeable processes have a smaller permutation-invariant hash.
+/// For each process, how many interchangeable processes have a smaller signature (see `orbits`).
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {

@@ -16,7 +16,7 @@ use super::{Id, IdSystem, Part};
 pub type Renaming = BTreeMap<Number, u64>;
 
 /// A type-erased `Numbering`: callbacks that find and rename ballots or terms.
-pub trait NumberCode {
+pub trait NumberCallbacks {
     /// The ballots or terms in a process or a message.
     fn numbers(&self, part: Part) -> BTreeSet<Number>;
 
@@ -63,7 +63,7 @@ fn recall(known: &mut Vec<u128>, id: Id, compute: impl FnOnce() -> u128) -> u128
 #[derive(Clone, Copy)]
 pub struct Renumberer<'a> {
     pub system: &'a IdSystem<'a>,
-    pub code: &'a dyn NumberCode,
+    pub callbacks: &'a dyn NumberCallbacks,
 }
 
 impl Renumberer<'_> {
@@ -108,7 +108,7 @@ impl Renumberer<'_> {
         let (set, counters) = (tables.sets.get(self.numbers(state)), Counters::read(state));
         let key = u32::from_le_bytes([counters.crashes, counters.stable.into(), form as u8, 0]);
         set.renamings.derive(Derived::Renamed, key, || {
-            tables.renaming(self.code.renaming(form, &set.numbers, counters))
+            tables.renaming(self.callbacks.renaming(form, &set.numbers, counters))
         })
     }
 
@@ -152,17 +152,17 @@ impl Renumberer<'_> {
     #[inline]
     fn derive(self, part: Part, kind: Derived, argument: Id, compute: impl FnOnce() -> Id) -> Id {
         let tables = self.system.tables;
-        let row = match part {
+        let derived = match part {
             Part::Process(id) => &self.system.process(id).derived,
             Part::Message(id) => &tables.message(id).derived,
             Part::View(id) => &self.system.view(id).derived,
         };
-        row.derive(kind, argument, compute)
+        derived.derive(kind, argument, compute)
     }
 
     #[inline]
     fn in_part(self, part: Part) -> Id {
-        let compute = || self.system.tables.numbers.set(self.code.numbers(part));
+        let compute = || self.system.tables.numbers.set(self.callbacks.numbers(part));
         self.derive(part, Derived::Numbers, 0, compute)
     }
 
@@ -183,7 +183,7 @@ impl Renumberer<'_> {
         };
         self.derive(part, Derived::Renamed, renaming, || {
             let changes = numbers.renamings.get(renaming).changes.iter();
-            self.code.renamed(part, &changes.copied().collect())
+            self.callbacks.renamed(part, &changes.copied().collect())
         })
     }
 }

@@ -29,11 +29,11 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
-    /// The application's history, and the messages that `Application::is_recorded` selects.
+    /// The view, and the messages that `Application::is_recorded` selects.
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Only the result of one per-step assertion from `crate::promises`.
+    /// Only the result of one [promise](crate::promises).
     Promise,
     /// The predicate is the built-in check that renumbering ballots or terms preserves transitions.
     /// The vector identifies the check's fairness assumptions by their `Fairness::class` addresses.

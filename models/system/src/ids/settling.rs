@@ -16,8 +16,8 @@ use quorate::protocol::{ProcessId, ProcessSet};
 
 use super::derived::Derived;
 use super::state::{Counters, VIEW, parts, parts_mut};
-use super::tables::{Settles, Tables};
-use super::{Action, Id, IdSystem, Input, News, Note, Scratch, link};
+use super::tables::{PartialSynchrony, Tables};
+use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
     /// True if the system has stabilised or exceeded its crash limits. Safety checks then cover
@@ -71,7 +71,8 @@ impl IdSystem<'_> {
         let Action::Submit(to, request) = action else {
             return false;
         };
-        !(self.code.is_retried(request) && self.view(state[VIEW]).requests.contains(&(to, request)))
+        !(self.callbacks.is_retried(request)
+            && self.view(state[VIEW]).requests.contains(&(to, request)))
     }
 
     /// The processes that are down.
@@ -83,7 +84,7 @@ impl IdSystem<'_> {
     /// Implements [`IdSystem::actions`] for a system that was set up with `settle`.
     pub(super) fn settling_actions(
         &self,
-        settles: &Settles,
+        settles: &PartialSynchrony,
         state: &[Id],
         scratch: &mut Scratch,
         actions: &mut Vec<Action>,
@@ -94,7 +95,7 @@ impl IdSystem<'_> {
                 return;
             }
             let mut new = Vec::new();
-            self.code.new_requests(state, &mut new);
+            self.callbacks.new_requests(state, &mut new);
             // After the post-stabilisation client's first request (`stage > 0`), its requests in
             // `new` take priority over timeouts and retries.
             if new.is_empty() || self.stage(state) == 0 {
@@ -103,8 +104,10 @@ impl IdSystem<'_> {
                 if settles.retries {
                     self.requests(state, &mut requests);
                 }
-                let is_retried =
-                    |it: &Action| matches!(it, Action::Submit(_, id) if self.code.is_retried(*id));
+                let is_retried = |it: &Action| match it {
+                    Action::Submit(_, id) => self.callbacks.is_retried(*id),
+                    _ => false,
+                };
                 actions.extend(requests.into_iter().filter(is_retried));
             }
             return actions.extend(new);
@@ -136,7 +139,7 @@ impl IdSystem<'_> {
     pub(super) fn lose_all(&self, state: &mut [Id], scratch: &mut Scratch) {
         for outbox in parts_mut(state).1 {
             for message in &self.outbox(*outbox).in_flight {
-                scratch.note(Note::PushedOut(message.id));
+                scratch.record(IdEvent::PushedOut(message.id));
             }
             *outbox = self.tables.intern_outbox(&[]);
         }
@@ -151,7 +154,7 @@ impl IdSystem<'_> {
         }
         let input = match self.is_new_work(state, action) {
             true => {
-                state[VIEW] = self.code.view_at(state[VIEW], self.stage(state) + 1);
+                state[VIEW] = self.callbacks.view_at(state[VIEW], self.stage(state) + 1);
                 action.input()
             }
             false => self.apply_to_environment(state, action, scratch),
@@ -165,9 +168,13 @@ impl IdSystem<'_> {
     fn step_settled(&self, state: &mut [Id], id: ProcessId, input: Input, scratch: &mut Scratch) {
         let (processes, outboxes) = parts_mut(state);
         let outcome = self.outcome(processes[id.index()], input);
-        if let Some(notes) = &mut scratch.notes {
+        if let Some(id_events) = &mut scratch.id_events {
             let sent = outcome.sent.map_or(0, |it| self.tables.list(it).len());
-            notes.push(Note::Step(processes[id.index()], input, vec![true; sent]));
+            id_events.push(IdEvent::Step(
+                processes[id.index()],
+                input,
+                vec![true; sent],
+            ));
         }
         processes[id.index()] = outcome.process;
         if let Some(sent) = outcome.sent {
@@ -178,7 +185,7 @@ impl IdSystem<'_> {
                 for record in records.filter(|it| !(it.is_lost && self.tables.forgetting.is_on)) {
                     let network = self.tables.environment.network;
                     link::insert(in_flight, network, record.message, |one, other| {
-                        self.code.compare(one.id, other.id)
+                        self.callbacks.compare(one.id, other.id)
                     });
                 }
             });
@@ -191,7 +198,7 @@ impl IdSystem<'_> {
         if let Some(outputs) = outcome.outputs
             && (!scratch.keeps_view || self.stage(state) > 0)
         {
-            state[VIEW] = self.view_after(state[VIEW], News::Outputs(outputs));
+            state[VIEW] = self.view_after(state[VIEW], ViewUpdate::Outputs(outputs));
         }
     }
 }

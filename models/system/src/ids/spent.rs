@@ -1,4 +1,4 @@
-//! Removes spent (obsolete) messages from states, along with messages that the model always loses.
+//! Removes spent messages from states, along with messages that the model always loses.
 //! `reductions::forgetting` explains when that is sound.
 
 use quorate::protocol::ProcessId;
@@ -6,10 +6,10 @@ use quorate::protocol::ProcessId;
 use super::cache::{Slots, spread};
 use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
-use super::{Id, IdSystem, Message, Party, Scratch};
+use super::{Id, IdSystem, Message, RuleOperand, Scratch};
 
-/// The messages that a step may have made obsolete. Obsolescence depends only on the states of the
-/// sender, the receiver and the application. A step changes at most one process.
+/// The messages that a step may have made spent. The rules read only the view and the states of
+/// the sender and the receiver. A step changes at most one process.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
@@ -20,11 +20,11 @@ pub(super) enum Touched {
     Outbox(ProcessId),
 }
 
-/// The states of the processes, and the application's state.
+/// The states of the processes, and the view.
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
-    /// Removes the messages in `touched` that are obsolete or that the model always loses.
+    /// Removes the messages in `touched` that are spent or that the model always loses.
     #[inline]
     pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
         if !self.tables.forgetting.is_on {
@@ -50,7 +50,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Removes the obsolete and lost messages from outbox `id`, and returns the new outbox. If
+    /// Removes the spent and lost messages from outbox `id`, and returns the new outbox. If
     /// `receiver` is given, only messages to that process are removed.
     #[inline(always)]
     fn sweep(
@@ -74,7 +74,7 @@ impl IdSystem<'_> {
     }
 
     /// Like `is_spent`, but tests only the rules' conditions on the receiver. Always `false` if the
-    /// model keeps obsolete messages.
+    /// model keeps spent messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -84,11 +84,11 @@ impl IdSystem<'_> {
         let (forgetting, receiver) = (self.tables.forgetting, parts(state).0[message.to.index()]);
         forgetting.is_on
             && !forgetting.keeps_spent
-            && self.past(message.id, Party::Receiver, receiver, scratch) != 0
+            && self.past(message.id, RuleOperand::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` is obsolete under one of the model's rules. A rule has conditions on the
-    /// sender, the receiver and the application, and all three must hold.
+    /// Whether `message` is spent under one of the model's rules. A rule has conditions on the
+    /// sender, the receiver and the view, and all three must hold.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
         self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
     }
@@ -100,36 +100,42 @@ impl IdSystem<'_> {
         message: Message,
         scratch: &mut Scratch,
     ) -> bool {
-        let mut past = |party, part| self.past(message.id, party, part, scratch);
-        let mut rules = past(Party::Receiver, processes[message.to.index()]);
+        let mut past = |operand, part| self.past(message.id, operand, part, scratch);
+        let mut rules = past(RuleOperand::Receiver, processes[message.to.index()]);
         if rules != 0 {
-            rules &= past(Party::Sender, processes[message.from.index()]);
+            rules &= past(RuleOperand::Sender, processes[message.from.index()]);
         }
         if rules != 0 && self.tables.forgetting.by_view {
-            rules &= past(Party::View, view);
+            rules &= past(RuleOperand::View, view);
         }
         rules != 0
     }
 
-    /// Evaluates `Application::is_past_for_<party>` on `message`, and returns one bit per rule.
-    /// `party` is the sender, the receiver or the application. `part` is the id of its state.
+    /// Evaluates `Application::is_past_for_*` on `message`, and returns one bit per rule.
+    /// `part` is the id of the process state or the view that `operand` selects.
     #[inline(always)]
-    fn past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
-        let cached = scratch.past.get(message, party, part);
-        cached.unwrap_or_else(|| self.learn_past(message, party, part, scratch))
+    fn past(&self, message: Id, operand: RuleOperand, part: Id, scratch: &mut Scratch) -> u64 {
+        let cached = scratch.past.get(message, operand, part);
+        cached.unwrap_or_else(|| self.learn_past(message, operand, part, scratch))
     }
 
     #[cold]
     #[inline(never)]
-    fn learn_past(&self, message: Id, party: Party, part: Id, scratch: &mut Scratch) -> u64 {
+    fn learn_past(
+        &self,
+        message: Id,
+        operand: RuleOperand,
+        part: Id,
+        scratch: &mut Scratch,
+    ) -> u64 {
         let mut rules = [0];
-        self.code.past(message, party, &[part], &mut rules);
-        scratch.past.insert(message, party, part, rules[0]);
+        self.callbacks.past(message, operand, &[part], &mut rules);
+        scratch.past.insert(message, operand, part, rules[0]);
         rules[0]
     }
 }
 
-/// A direct-mapped cache of the obsolescence tests ([`Code::past`](super::Code::past)). Each slot
+/// A direct-mapped cache of [`Callbacks::past`](super::Callbacks::past). Each slot
 /// packs a key and a result into one `u64`. Entries for the same process state are adjacent in
 /// memory, because a step looks up several messages of one process.
 #[derive(Default)]
@@ -141,8 +147,8 @@ impl PastCache {
 
     /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.
     #[inline]
-    fn key(message: Id, party: Party, part: Id) -> (u64, usize) {
-        let row = u64::from(part) << 2 | (party as u64 + 1);
+    fn key(message: Id, operand: RuleOperand, part: Id) -> (u64, usize) {
+        let row = u64::from(part) << 2 | (operand as u64 + 1);
         (
             row << ID_BITS | u64::from(message),
             spread(row) + message as usize,
@@ -150,15 +156,15 @@ impl PastCache {
     }
 
     #[inline]
-    fn get(&self, message: Id, party: Party, part: Id) -> Option<u64> {
-        let (key, hash) = Self::key(message, party, part);
+    fn get(&self, message: Id, operand: RuleOperand, part: Id) -> Option<u64> {
+        let (key, hash) = Self::key(message, operand, part);
         let slot = self.0.get(hash)?;
         (slot >> Self::RULE_BITS == key).then_some(slot % (1 << Self::RULE_BITS))
     }
 
-    fn insert(&mut self, message: Id, party: Party, part: Id, rules: u64) {
+    fn insert(&mut self, message: Id, operand: RuleOperand, part: Id, rules: u64) {
         if rules >> Self::RULE_BITS == 0 {
-            let (key, hash) = Self::key(message, party, part);
+            let (key, hash) = Self::key(message, operand, part);
             self.0.set(hash, key << Self::RULE_BITS | rules);
         }
     }

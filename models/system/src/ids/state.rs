@@ -1,4 +1,4 @@
-//! Lays out a state as a slice of `u32`s. The id of the application's state (`VIEW`) comes first.
+//! Lays out a state as a slice of `u32`s. The id of the view comes first.
 //! Then come two `u32`s that encode [`Counters`], one id per process, and one id per outbox.
 
 use std::hash::{Hash, Hasher};

@@ -9,10 +9,10 @@ use quorate_checker::{
 };
 
 use super::cache::Cache;
-use super::directory::Directory;
+use super::evaluator::{PropertyEvaluator, action_key};
 use super::invariants::Invariants;
-use super::judge::{Judge, action_key};
 use super::model::{Canonicaliser, Class, IdModel, IdState, Reduction, Unreduced};
+use super::record_cache::RecordCache;
 use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
@@ -33,9 +33,9 @@ pub fn search<'a>(
         tables.triggers_are_stable && tables.environment.stabilises && liveness.all(has_trigger);
     let stepper = || IdStepper {
         skips_unstable_steps,
-        judge: Judge::new(subject, properties.len(), settings.caches_properties),
+        evaluator: PropertyEvaluator::new(subject, properties.len(), settings.caches_properties),
         invariants: Invariants::new(subject, properties.len()),
-        directory: Directory::new(),
+        record_cache: RecordCache::new(),
         steps: Steps {
             model: model.model,
             assumptions: fairness.len(),
@@ -54,10 +54,10 @@ pub fn search<'a>(
 /// Generates and checks successor states on one thread. A state is stored as a slice of ids. If
 /// `is_reduced`, the slice holds the state and then its canonical form.
 struct IdStepper<'a> {
-    judge: Judge<'a>,
-    /// Replaces `judge` for the states in which the network has stabilised.
+    evaluator: PropertyEvaluator<'a>,
+    /// Replaces `evaluator` for the states in which the network has stabilised.
     invariants: Invariants<'a>,
-    directory: Directory<'a>,
+    record_cache: RecordCache<'a>,
     steps: Steps<'a>,
     state_width: usize,
     is_reduced: bool,
@@ -93,7 +93,7 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
     }
 
     fn look_for(&mut self, properties: &[usize]) {
-        self.judge.look_for(properties);
+        self.evaluator.look_for(properties);
         self.invariants.retain(|it| properties.contains(it));
     }
 
@@ -109,8 +109,8 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
     }
 
     fn mark(&mut self, state: &[Id], planes: &[Plane], containing: &mut Vec<usize>) {
-        let system = self.steps.system(&self.directory);
-        (self.judge).mark(
+        let system = self.steps.system(&self.record_cache);
+        (self.evaluator).mark(
             &system,
             class_in(state, self.state_width),
             planes,
@@ -129,7 +129,7 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
     }
 
     fn expand(&mut self, stored: &[Id], successors: &mut Successors<'_>) {
-        let (width, system) = (self.width(), &self.steps.system(&self.directory));
+        let (width, system) = (self.width(), &self.steps.system(&self.record_cache));
         let forms = self
             .is_reduced
             .then(|| Canonicaliser::of(self.steps.model.0));
@@ -144,13 +144,13 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let candidate = &mut self.candidates[self.used..][..width];
             let (next, canonical) = candidate.split_at_mut(self.state_width);
             if !system.step(from.state, action, next, &mut self.steps.scratch) {
-                if self.judge.sees_stuttering(system)
+                if self.evaluator.sees_stuttering(system)
                     && !system.has_left_bounds(from.state)
                     && system.stutters(from.state, action)
                 {
                     let same = successors.fingerprint(&Contents(system, from.canonical));
                     let witness = |property| successors.witness(property, same);
-                    self.judge.step(system, (from, action, from), witness);
+                    self.evaluator.step(system, (from, action, from), witness);
                 }
                 continue;
             }
@@ -161,7 +161,7 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
             let fingerprint = successors.fingerprint(&Contents(system, to.canonical));
             let witness = |property| successors.witness(property, fingerprint);
             if !system.has_left_bounds(to.state) {
-                self.judge.step(system, (from, action, to), witness);
+                self.evaluator.step(system, (from, action, to), witness);
             }
             if self.is_reduced && to.canonical == from.canonical {
                 successors.stutter();
@@ -183,10 +183,10 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
         let stored = &self.candidates[candidate..][..self.width()];
         let class = class_in(stored, self.state_width);
         let parent = parent.map(|parent| class_in(parent, self.state_width));
-        let system = &self.steps.system(&self.directory);
+        let system = &self.steps.system(&self.record_cache);
         let has_same_steps = || self.steps.are_same_in(system, class);
         if !system.has_left_bounds(class.state) {
-            (self.judge).state(system, class, parent, has_same_steps, witnessed);
+            (self.evaluator).state(system, class, parent, has_same_steps, witnessed);
         } else if system.has_settled(class.state) {
             self.invariants.check(class.state, None, witnessed);
         }
@@ -195,14 +195,14 @@ impl<'a> Stepper<IdModel<'a>> for IdStepper<'a> {
 
     fn clear(&mut self) {
         self.used = 0;
-        self.directory.update(self.steps.model.0.system().tables);
+        self.record_cache.update(self.steps.model.0.system().tables);
     }
 }
 
 impl<'a> Steps<'a> {
-    fn system<'b>(&self, directory: &'b Directory<'a>) -> IdSystem<'b> {
+    fn system<'b>(&self, record_cache: &'b RecordCache<'a>) -> IdSystem<'b> {
         IdSystem {
-            directory,
+            record_cache,
             ..self.model.0.system()
         }
     }

@@ -5,16 +5,16 @@ use quorate::protocol::ProcessId;
 use super::derived::Derived;
 use super::spent::Touched;
 use super::state::{self, Counters, State, VIEW, cut_bits, parts, parts_mut};
-use super::{Action, Id, IdSystem, Input, Message, News, Note, Scratch, link};
+use super::{Action, Id, IdEvent, IdSystem, Input, Message, Scratch, ViewUpdate, link};
 use crate::environment::cuts::{cuts, one_way_cuts};
 use crate::environment::{Environment, FullLinks, NetworkKind};
 
 impl IdSystem<'_> {
-    /// Builds an initial state by starting every process. `view` is the application's state.
+    /// Builds an initial state by starting every process.
     pub fn initial(&self, view: Id, scratch: &mut Scratch) -> State {
         let tables = self.tables;
         let mut state = state::without_parts(view, Counters::default());
-        state.extend(tables.process_ids().map(|id| self.code.blank(id)));
+        state.extend(tables.process_ids().map(|id| self.callbacks.unstarted(id)));
         state.extend(tables.process_ids().map(|_| tables.intern_outbox(&[])));
         for id in tables.process_ids() {
             self.step_process(&mut state, id, Input::Start, scratch);
@@ -156,10 +156,10 @@ impl IdSystem<'_> {
     }
 
     /// Like [`IdSystem::after`], but also returns the events of the step.
-    pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<Note>)> {
+    pub fn explain(&self, state: &[Id], action: Action) -> Option<(State, Vec<IdEvent>)> {
         let mut scratch = Scratch::recording();
         let next = self.after(state, action, &mut scratch)?;
-        Some((next, scratch.notes.unwrap_or_default()))
+        Some((next, scratch.id_events.unwrap_or_default()))
     }
 
     /// Whether a full link blocks some enabled action.
@@ -267,7 +267,7 @@ impl IdSystem<'_> {
             }
             Action::Timeout(id, timer) => self.note_campaign(state, id, timer),
             Action::Submit(_, request) => {
-                state[VIEW] = self.view_after(state[VIEW], News::Submitted(request));
+                state[VIEW] = self.view_after(state[VIEW], ViewUpdate::Submitted(request));
             }
             Action::Flush(_) | Action::Recover(_) => {}
             Action::Crash(id, lost) => {
@@ -289,7 +289,7 @@ impl IdSystem<'_> {
                     counters.cut = cut;
                     Environment::count(&mut counters.partitions);
                 });
-                scratch.note(Note::Partitioned(cut));
+                scratch.record(IdEvent::Partitioned(cut));
             }
             Action::Heal => heal(state, scratch),
             Action::Stabilise => {
@@ -298,7 +298,7 @@ impl IdSystem<'_> {
                     self.lose_all(state, scratch);
                 }
                 Counters::update(state, |counters| counters.stable = true);
-                scratch.note(Note::Stabilised);
+                scratch.record(IdEvent::Stabilised);
             }
         }
         action.input()
@@ -309,24 +309,24 @@ impl IdSystem<'_> {
         let (processes, outboxes) = parts_mut(state);
         let (process, outbox) = (&mut processes[id.index()], &mut outboxes[id.index()]);
         let outcome = self.outcome(*process, input);
-        if let Some(notes) = &mut scratch.notes {
-            notes.push(self.note_of_step(*process, input, *outbox));
+        if let Some(id_events) = &mut scratch.id_events {
+            id_events.push(self.event_of_step(*process, input, *outbox));
         }
         *process = outcome.process;
         if let Some(sent) = outcome.sent {
             *outbox = self.with_sent(*outbox, sent);
         }
         if let Some(outputs) = outcome.outputs {
-            state[VIEW] = self.view_after(state[VIEW], News::Outputs(outputs));
+            state[VIEW] = self.view_after(state[VIEW], ViewUpdate::Outputs(outputs));
         }
     }
 
     #[cold]
-    fn note_of_step(&self, process: Id, input: Input, outbox: Id) -> Note {
+    fn event_of_step(&self, process: Id, input: Input, outbox: Id) -> IdEvent {
         let mut in_flight = self.outbox(outbox).in_flight.to_vec();
         let sent = self.outcome(process, input).sent;
         let accepted = sent.map(|sent| self.send_all(&mut in_flight, sent));
-        Note::Step(process, input, accepted.unwrap_or_default())
+        IdEvent::Step(process, input, accepted.unwrap_or_default())
     }
 
     #[inline]
@@ -337,7 +337,7 @@ impl IdSystem<'_> {
     }
 
     /// Under `FullLinks::PushOut`, drops the oldest messages of overfull links. The caller must run
-    /// `forget` first, so that obsolete messages do not displace useful ones.
+    /// `forget` first, so that spent messages do not displace useful ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);
@@ -345,8 +345,8 @@ impl IdSystem<'_> {
             return;
         }
         // Normally, only the outgoing links of `actor` can overflow. With `keeps_spent`, each link
-        // also holds obsolete messages, up to a separate limit. Check every link in that case,
-        // because a step can make other senders' messages obsolete.
+        // also holds spent messages, up to a separate limit. Check every link in that case,
+        // because a step can make other senders' messages spent.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,
@@ -362,13 +362,13 @@ impl IdSystem<'_> {
     fn pushed_out(&self, state: &[Id], outbox: Id, scratch: &mut Scratch) -> Id {
         let (tables, outbox) = (self.tables, self.outbox(outbox));
         let (link_max, keeps_spent) = (tables.environment.link_max, tables.forgetting.keeps_spent);
-        let is_table_enough = !keeps_spent && scratch.notes.is_none();
+        let is_table_enough = !keeps_spent && scratch.id_events.is_none();
         let mut compute = || {
             let (kept, lost) = link::push_out(&outbox.in_flight, link_max, |message| {
                 keeps_spent && self.is_spent(state, message, scratch)
             });
             for message in lost {
-                scratch.note(Note::PushedOut(message.id));
+                scratch.record(IdEvent::PushedOut(message.id));
             }
             tables.intern_outbox(&kept)
         };
@@ -382,6 +382,6 @@ impl IdSystem<'_> {
 fn heal(state: &mut [Id], scratch: &mut Scratch) {
     if Counters::read(state).cut != 0 {
         Counters::update(state, |counters| counters.cut = 0);
-        scratch.note(Note::Healed);
+        scratch.record(IdEvent::Healed);
     }
 }

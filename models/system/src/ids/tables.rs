@@ -1,5 +1,4 @@
-//! Interns process states, messages, outboxes and *views*, and caches their transitions. A view is
-//! the application's history of requests and outputs.
+//! Interns process states, messages, outboxes and views, and caches their transitions.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -8,16 +7,16 @@ use std::sync::atomic::AtomicBool;
 use quorate::protocol::{ProcessId, ProcessSet, TimerKind};
 use smallvec::SmallVec;
 
+use super::atomic_map::AtomicMap;
 use super::derived::Derived;
 use super::index::{ID_BITS, Records};
 use super::interned::content_hash;
 use super::number_tables::NumberTables;
 use super::permutations::Symmetry;
-use super::row::Row;
-use super::{Id, IdSystem, Input, Message, News, Outcome, link};
+use super::{Id, IdSystem, Input, Message, Outcome, ViewUpdate, link};
 use crate::environment::{Environment, NetworkKind};
 
-/// Encodes `None` where a `Row` stores an optional id.
+/// Encodes `None` where an `AtomicMap` stores an optional id.
 const NONE: Id = Id::MAX;
 
 /// A system's settings and interned values, independent of the protocol's types.
@@ -34,7 +33,7 @@ pub struct Tables {
     /// True once a step has violated a [promise](crate::promises), an assertion on protocol steps.
     pub has_broken_promise: AtomicBool,
     /// The partial synchrony settings, if [`crate::settle`] was called.
-    pub settles: Option<Settles>,
+    pub settles: Option<PartialSynchrony>,
     pub symmetry: Option<Symmetry>,
     pub numbers: NumberTables,
     pub processes: boxcar::Vec<ProcessRecord>,
@@ -45,7 +44,7 @@ pub struct Tables {
 }
 
 /// The configuration of [partial synchrony](super::settling).
-pub struct Settles {
+pub struct PartialSynchrony {
     /// The sets of processes that may stay down. The list is closed under subsets.
     pub tolerated: Vec<ProcessSet>,
     /// Whether clients retry some requests after stabilisation.
@@ -58,16 +57,16 @@ pub struct Settles {
     pub is_paused: AtomicBool,
 }
 
-/// The settings for discarding obsolete messages and messages that the network always loses.
+/// The settings for discarding spent messages and messages that the network always loses.
 #[derive(Clone, Copy)]
 pub struct Forgetting {
-    /// Whether lost and obsolete messages are removed from states.
+    /// Whether lost and spent messages are removed from states.
     pub is_on: bool,
-    /// The number of rules by which the application declares messages obsolete.
+    /// The number of rules by which the application declares messages spent.
     pub rules: usize,
-    /// Whether any of the `rules` reads the application's history (`Application::View`).
+    /// Whether any of the `rules` reads the view.
     pub by_view: bool,
-    /// Whether obsolete messages stay in flight. Set by [`crate::System::whole`].
+    /// Whether spent messages stay in flight. Set by [`crate::System::whole`].
     pub keeps_spent: bool,
 }
 
@@ -85,10 +84,10 @@ pub struct ProcessRecord {
     /// The timers that are set.
     pub timers: Box<[Timer]>,
     /// The [`Outcome`] of each [`Input`].
-    pub steps: Row<3, 8>,
+    pub steps: AtomicMap<3, 8>,
     /// The kind of each entry of `timers`. Needed only if the model rules out false timeouts.
     pub timer_kinds: OnceLock<Box<[TimerKind]>>,
-    pub derived: Row<1, 4>,
+    pub derived: AtomicMap<1, 4>,
 }
 
 /// A timer that is set.
@@ -101,14 +100,14 @@ pub struct Timer {
     pub may_be_withheld: bool,
 }
 
-/// One value of `Application::View`, the history of requests and outputs.
+/// One value of `Application::View`.
 pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
     /// The progress of the [`crate::NewWork`] client: its number of requests and responses so far.
     pub stage: u8,
-    pub derived: Row<1, 4>,
+    pub derived: AtomicMap<1, 4>,
 }
 
 /// A message.
@@ -117,7 +116,7 @@ pub struct MessageRecord {
     pub message: Message,
     /// Whether the application declares that the network always loses this message.
     pub is_lost: bool,
-    pub derived: Row<1, 4>,
+    pub derived: AtomicMap<1, 4>,
 }
 
 /// The messages in flight from one sender.
@@ -131,7 +130,7 @@ pub struct OutboxRecord {
     pub is_overfull: bool,
     /// Whether any message in this outbox has `MessageRecord::is_lost` set.
     pub has_lost: bool,
-    pub derived: Row<1, 8>,
+    pub derived: AtomicMap<1, 8>,
 }
 
 impl Input {
@@ -189,9 +188,9 @@ impl ProcessRecord {
             has_pending: pending > Some(0),
             reads_back,
             timers: timers.into(),
-            steps: Row::default(),
+            steps: AtomicMap::default(),
             timer_kinds: OnceLock::new(),
-            derived: Row::default(),
+            derived: AtomicMap::default(),
         }
     }
 
@@ -209,17 +208,19 @@ impl ViewRecord {
             hash,
             requests: requests.into(),
             stage,
-            derived: Row::default(),
+            derived: AtomicMap::default(),
         }
     }
 
     /// The cached transitions, each with the id of the resulting `ViewRecord`.
-    pub fn known_steps(&self) -> Vec<(News, Id)> {
+    pub fn known_steps(&self) -> Vec<(ViewUpdate, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
             match key >> ID_BITS {
-                kind if kind == Derived::Submitted as u32 => Some((News::Submitted(id), after)),
-                kind if kind == Derived::Outputs as u32 => Some((News::Outputs(id), after)),
+                kind if kind == Derived::Submitted as u32 => {
+                    Some((ViewUpdate::Submitted(id), after))
+                }
+                kind if kind == Derived::Outputs as u32 => Some((ViewUpdate::Outputs(id), after)),
                 _ => None,
             }
         });
@@ -332,7 +333,7 @@ impl Tables {
             in_flight: SmallVec::from_slice(in_flight),
             is_overfull: link_max > 0 && link::links(in_flight).any(|link| link.len() > link_max),
             has_lost: (in_flight.iter()).any(|message| self.message(message.id).is_lost),
-            derived: Row::default(),
+            derived: AtomicMap::default(),
         };
         (self.outboxes).intern(in_flight, |outbox| &outbox.in_flight, record)
     }
@@ -388,27 +389,27 @@ impl IdSystem<'_> {
     #[inline(always)]
     pub fn outcome(&self, process: Id, input: Input) -> Outcome {
         Outcome::of_words(self.process(process).steps.recall(input.key(), || {
-            let outcome = self.code.step(process, input);
+            let outcome = self.callbacks.step(process, input);
             let [sent, outputs] = [outcome.sent, outcome.outputs].map(|id| id.unwrap_or(NONE));
             [outcome.process, sent, outputs]
         }))
     }
 
-    /// Records `news` in the application's history `view`. Returns the id of the resulting history.
+    /// Returns the id of the updated view.
     #[inline]
-    pub fn view_after(&self, view: Id, news: News) -> Id {
-        let (kind, argument) = match news {
-            News::Submitted(request) => (Derived::Submitted, request),
-            News::Outputs(outputs) => (Derived::Outputs, outputs),
+    pub fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
+        let (kind, argument) = match update {
+            ViewUpdate::Submitted(request) => (Derived::Submitted, request),
+            ViewUpdate::Outputs(outputs) => (Derived::Outputs, outputs),
         };
-        let row = &self.view(view).derived;
-        row.derive(kind, argument, || self.code.view_after(view, news))
+        let derived = &self.view(view).derived;
+        derived.derive(kind, argument, || self.callbacks.view_after(view, update))
     }
 
     /// Adds `message` unless `in_flight` already has `copies_max` copies. Returns true if added.
     pub fn send(&self, in_flight: &mut Vec<Message>, message: Id) -> bool {
         let message = self.tables.message(message).message;
-        let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
+        let by_value = |one: Message, other: Message| self.callbacks.compare(one.id, other.id);
         link::send(in_flight, &self.tables.environment, message, by_value)
     }
 
@@ -418,7 +419,7 @@ impl IdSystem<'_> {
         let old = tables.outbox(outbox).in_flight.iter();
         let new = old.map(|message| tables.message(replace(message.id)).message);
         let mut in_flight: Vec<Message> = new.collect();
-        let by_value = |one: Message, other: Message| self.code.compare(one.id, other.id);
+        let by_value = |one: Message, other: Message| self.callbacks.compare(one.id, other.id);
         let kind = match tables.settles {
             // Partial synchrony delivers every copy after stabilisation, so keep duplicates.
             Some(_) => NetworkKind::Bag,

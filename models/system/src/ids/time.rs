@@ -105,7 +105,8 @@ impl IdSystem<'_> {
             timers.retain(|set| set.owner == ProcessId(0) || !self.kind(*set).campaigns());
         } else if self.tables.environment.stabilises {
             timers.retain(|set| {
-                !self.kind(*set).campaigns() || self.code.allows_unstable_campaign(state, set.owner)
+                !self.kind(*set).campaigns()
+                    || self.callbacks.allows_unstable_campaign(state, set.owner)
             });
         }
         for set in &timers {
@@ -139,7 +140,7 @@ impl IdSystem<'_> {
     fn kind(&self, set: SetTimer) -> TimerKind {
         let record = self.process(set.process);
         let kinds = record.timer_kinds.get_or_init(|| {
-            let kind = |timer: &Timer| self.code.timer_kind(set.process, timer.id);
+            let kind = |timer: &Timer| self.callbacks.timer_kind(set.process, timer.id);
             record.timers.iter().map(kind).collect()
         });
         kinds[usize::from(set.index)]
@@ -154,7 +155,7 @@ impl IdSystem<'_> {
             true => Network::Hidden,
             false => Network::Shown,
         };
-        (self.code).withholds((state, network), &asked, &mut withheld);
+        (self.callbacks).withholds((state, network), &asked, &mut withheld);
         let mut withheld = withheld.iter();
         timers.retain(|set| !set.timer.may_be_withheld || withheld.next() == Some(&false));
     }

@@ -4,7 +4,7 @@
 use super::derived::Derived;
 use super::spent::Touched;
 use super::state::{Counters, State, VIEW, parts, parts_mut};
-use super::{Action, Id, IdSystem, Message, News, Scratch};
+use super::{Action, Id, IdSystem, Message, Scratch, ViewUpdate};
 
 impl<'a> IdSystem<'a> {
     /// Whether a message could be delivered if it were in flight.
@@ -45,7 +45,7 @@ impl<'a> IdSystem<'a> {
             });
         }
         if let Some(outputs) = outcome.outputs {
-            next[VIEW] = self.view_after(next[VIEW], News::Outputs(outputs));
+            next[VIEW] = self.view_after(next[VIEW], ViewUpdate::Outputs(outputs));
         }
         if next != tuple {
             self.forget(next, Touched::All, scratch);

@@ -20,10 +20,10 @@ pub trait Application<P: Protocol> {
     /// histories compare equal, for example by ignoring repeated outputs.
     type View: Clone + Debug + Eq + Hash;
 
-    /// The history at the start of a run.
+    /// The view at the start of a run.
     fn initial(&self) -> Self::View;
 
-    /// The histories that a run may start with. By default, `initial()` is the only one.
+    /// The views that a run may start with. By default, `initial()` is the only one.
     fn initials(&self) -> Vec<Self::View> {
         vec![self.initial()]
     }
@@ -93,7 +93,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether to discard [lost](Self::is_lost) and [obsolete](crate::System::is_spent) messages.
+    /// Whether to discard [lost](Self::is_lost) and [spent](crate::System::is_spent) messages.
     fn forgets(&self) -> bool {
         false
     }
@@ -113,7 +113,7 @@ pub trait Application<P: Protocol> {
         0
     }
 
-    /// True if the sender's state meets the condition of `rule` for an obsolete message: see
+    /// True if the sender's state meets the condition of `rule` for a spent message: see
     /// `spent_rules`. Once the result is true for a sent message, it must stay true.
     fn is_past_for_sender(
         &self,
@@ -137,9 +137,9 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Like `is_past_for_sender`, but tests the client's history. Once true, it must stay true.
+    /// Like `is_past_for_sender`, but tests the view. Once true, it must stay true.
     ///
-    /// Use this if processes forget old requests, so that only the client's history shows whether a
+    /// Use this if processes forget old requests, so that only the view shows whether a
     /// request can be submitted again.
     fn is_past_for_view(
         &self,

@@ -18,7 +18,7 @@ use super::{Application, System, SystemState};
 use crate::environment::{Environment, NetworkKind};
 use crate::ids::model::IdRun;
 use crate::ids::state::{VIEW, parts};
-use crate::ids::{self, Id, IdSystem, Note, Scratch};
+use crate::ids::{self, Id, IdEvent, IdSystem, Scratch};
 use crate::processes::text::{ActionText, EventText, Narrator, Notation, PendingText, Text, sides};
 use crate::processes::{Action, Envelope, Event};
 
@@ -110,7 +110,7 @@ struct StepText {
 trait Wording {
     fn action(&self, action: ids::Action) -> ActionText;
     fn message(&self, message: Id) -> Envelope<Text>;
-    fn events(&self, notes: Vec<Note>) -> Vec<EventText>;
+    fn events(&self, id_events: Vec<IdEvent>) -> Vec<EventText>;
     fn pending(&self, process: Id, names: &[String]) -> Vec<PendingText>;
 }
 
@@ -135,14 +135,14 @@ impl Script {
         } else {
             let mut scratch = Scratch::recording();
             system.initial(run.initial[VIEW], &mut scratch);
-            wording.events(scratch.notes.unwrap_or_default())
+            wording.events(scratch.id_events.unwrap_or_default())
         };
         let mut at = &run.initial[..];
         let steps = run.steps.iter().map(|(action, next)| {
             let step = system.explain(std::mem::replace(&mut at, next), *action);
-            let (_, notes) = step.unwrap_or_default();
-            let sent = notes.iter().filter_map(|note| match note {
-                Note::Step(process, input, _) => system.outcome(*process, *input).sent,
+            let (_, id_events) = step.unwrap_or_default();
+            let sent = id_events.iter().filter_map(|id_event| match id_event {
+                IdEvent::Step(process, input, _) => system.outcome(*process, *input).sent,
                 _ => None,
             });
             let sent = sent.flat_map(|list| tables.list(list).iter().copied());
@@ -151,7 +151,7 @@ impl Script {
                 action: wording.action(*action),
                 lost: lost.map(|message| wording.message(message)).collect(),
                 in_flight: in_flight(next),
-                events: wording.events(notes),
+                events: wording.events(id_events),
             }
         });
         let (steps, names, mut held_back) = (steps.collect(), short(names), Vec::new());
@@ -211,9 +211,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Wording for System<P, A
         self.envelope(message).text(Notation(A::shown))
     }
 
-    fn events(&self, notes: Vec<Note>) -> Vec<EventText> {
+    fn events(&self, id_events: Vec<IdEvent>) -> Vec<EventText> {
         texts(
-            &self.stores.events((&self.protocol, &self.tables), notes),
+            &self
+                .stores
+                .events((&self.protocol, &self.tables), id_events),
             Notation(A::shown),
         )
     }

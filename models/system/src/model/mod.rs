@@ -12,7 +12,7 @@ use crate::ids::{self, Id, IdSystem, Part, Scratch};
 use crate::processes::{Action, Event};
 
 mod application;
-mod code;
+mod callbacks;
 pub(crate) mod diagram;
 pub(crate) mod fairness;
 mod journal;
@@ -210,7 +210,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }));
     }
 
-    /// Lets `change` edit the requests enabled in each application state. Call it before a search.
+    /// Lets `change` edit the requests enabled in each view. Call it before a search.
     pub fn map_requests(
         &mut self,
         change: impl Fn(&A::View, &mut Vec<(ProcessId, P::Request)>) + Send + Sync + 'static,
@@ -221,8 +221,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     pub(crate) fn on_ids(&self) -> IdSystem<'_> {
         IdSystem {
             tables: &self.tables,
-            code: self,
-            directory: &ids::directory::EMPTY,
+            callbacks: self,
+            record_cache: &ids::record_cache::EMPTY,
         }
     }
 
@@ -307,10 +307,11 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         state: &[Id],
         action: ids::Action,
     ) -> Option<(State, Vec<Event<P>>)> {
-        let (next, notes) = self.on_ids().explain(state, action)?;
+        let (next, id_events) = self.on_ids().explain(state, action)?;
         Some((
             next,
-            self.stores.events((&self.protocol, &self.tables), notes),
+            self.stores
+                .events((&self.protocol, &self.tables), id_events),
         ))
     }
 

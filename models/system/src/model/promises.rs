@@ -18,18 +18,18 @@ use crate::ids::scope::{Reads, scoped};
 use crate::ids::tables::Tables;
 use crate::ids::{Id, Input};
 pub use crate::processes::process::ProtocolStep;
-use crate::processes::process::{Happening, Observer};
+use crate::processes::process::{Observer, TypedInput};
 use crate::processes::{Action, Event, InternedProcess, Process};
 
 type Promise<P> = Box<dyn Fn(&ProtocolStep<'_, P>) -> bool + Send + Sync>;
 type Stepped<P> = (Process<P>, Vec<Event<P>>);
-type Cause<P> = (InternedProcess<P>, Happening<P>);
+type Cause<P> = (InternedProcess<P>, TypedInput<P>);
 /// A predicate on one process transition. A transition makes zero or more `Protocol::step` calls.
 type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
 /// that changes no state. Two kinds of call are not checked: the initial start-up of each process,
-/// and deliveries of messages that the model has removed as obsolete.
+/// and deliveries of messages that the model has removed as spent.
 ///
 /// # Panics
 ///

@@ -2,7 +2,7 @@
 //!
 //! A search evaluates an ordinary property on every state, but a scoped predicate only once per
 //! distinct argument. The predicate must therefore depend on its arguments alone. This saves time,
-//! because millions of states share a few thousand process and application states.
+//! because millions of states share a few thousand process states and views.
 //!
 //! Subsumption skips a state if another state differs only by having more messages. This is sound
 //! for scoped properties. Only the function `recorded` lets them test that a message is absent, and
@@ -60,7 +60,7 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// A condition on the application's state, `A::View`.
+/// A condition on the application's view.
 pub fn views<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View),
@@ -80,7 +80,7 @@ pub fn processes<P: Protocol + 'static, A: Application<P> + 'static>(
     })
 }
 
-/// A condition on each process together with the application's state.
+/// A condition on each process together with the view.
 pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &A::View),
@@ -152,7 +152,7 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on the application's state and the in-flight messages that satisfy
+/// A condition on the view and the in-flight messages that satisfy
 /// [`Application::is_recorded`]. Testing for such a message's absence is sound under subsumption.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,

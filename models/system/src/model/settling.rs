@@ -12,7 +12,7 @@ use super::scoped::map_functions;
 use super::{Application, NewWork, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
 use crate::ids::scope::{Reads, Reply, address, ask, scoped};
-use crate::ids::tables::Settles;
+use crate::ids::tables::PartialSynchrony;
 use crate::processes::Action;
 
 /// The behaviour allowed after a system has stabilised: see [`settle`]. By default, every process
@@ -133,7 +133,7 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
         panic!("there is no process {id:?}: the protocol has {count}, numbered from 0");
     }
     system.is_retried = settling.is_retried;
-    system.tables.settles = Some(Settles {
+    system.tables.settles = Some(PartialSynchrony {
         tolerated: settling.tolerated,
         retries: settling.is_retried.is_some(),
         last_stage: settling.new_work.as_ref().map_or(0, |it| it.last().0),

@@ -14,16 +14,16 @@ use smallvec::SmallVec;
 use super::refinement::History;
 use super::state::ViewMemo;
 use super::{Application, InternedView, Stage, System, SystemState};
+use crate::ids::atomic_map::AtomicMap;
 use crate::ids::derived::Derived;
 use crate::ids::index::Index;
 use crate::ids::interned::{Identity, Interned, content_hash};
 use crate::ids::model::Network as Messages;
-use crate::ids::row::Row;
 use crate::ids::state::{self, Counters, State, VIEW, cut_bits, cut_set, parts};
 use crate::ids::tables::{MessageRecord, ProcessRecord, Tables, Timer, ViewRecord};
 use crate::ids::{self, Id, Input, Message};
 use crate::processes::network::InternedOutbox;
-use crate::processes::process::Happening;
+use crate::processes::process::TypedInput;
 use crate::processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Network, Outbox, Process,
 };
@@ -144,7 +144,7 @@ impl<M: Data> NetworkStores<M> {
                 hash,
                 message: Message { id, from, to },
                 is_lost,
-                derived: Row::default(),
+                derived: AtomicMap::default(),
             });
         })
     }
@@ -275,14 +275,14 @@ impl<P: Protocol + 'static> Stores<P> {
         }
     }
 
-    pub fn happening(&self, input: Input) -> Happening<P> {
+    pub fn typed_input(&self, input: Input) -> TypedInput<P> {
         match input {
-            Input::Start => Happening::Start,
-            Input::Receive(message) => Happening::Receive(self.network.envelopes.get(message)),
-            Input::Timeout(timer) => Happening::Timeout(self.timers.get(timer)),
-            Input::Submit(request) => Happening::Submit(self.requests.get(request)),
-            Input::Flush => Happening::Flush,
-            Input::Crash => Happening::Crash,
+            Input::Start => TypedInput::Start,
+            Input::Receive(message) => TypedInput::Receive(self.network.envelopes.get(message)),
+            Input::Timeout(timer) => TypedInput::Timeout(self.timers.get(timer)),
+            Input::Submit(request) => TypedInput::Submit(self.requests.get(request)),
+            Input::Flush => TypedInput::Flush,
+            Input::Crash => TypedInput::Crash,
         }
     }
 }
@@ -314,7 +314,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns three values under one id: the application's observations (`view`), the refinement
+    /// Interns three values under one id: the view, the refinement
     /// check's abstract state (`history`), and the `NewWork` client's progress (`stage`).
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {

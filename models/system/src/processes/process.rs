@@ -45,9 +45,9 @@ impl<P: Protocol> Hash for Process<P> {
 /// A handle to an interned process.
 pub type InternedProcess<P> = Interned<Process<P>, Identity>;
 
-/// The cause of a step of a process: an input, a flush, a start or a crash.
+/// An `ids::Input` with values in place of ids.
 #[derive_where(Clone, Copy)]
-pub enum Happening<P: Protocol + 'static> {
+pub enum TypedInput<P: Protocol + 'static> {
     /// The process starts or restarts.
     Start,
     /// The process receives a message.
@@ -109,7 +109,7 @@ pub(crate) type Observer<'a, P> = &'a dyn Fn(&ProtocolStep<'_, P>);
 
 impl<P: Protocol> Process<P> {
     /// A process that has not started yet.
-    pub(crate) fn blank(id: ProcessId, durable: P::Durable) -> Self {
+    pub(crate) fn unstarted(id: ProcessId, durable: P::Durable) -> Self {
         Self {
             id,
             driver: None,
@@ -155,7 +155,7 @@ impl<P: Protocol> Process<P> {
     /// Takes one step, and returns the new process and the events in order.
     pub(crate) fn after(
         &self,
-        happening: Happening<P>,
+        typed_input: TypedInput<P>,
         protocol: &P,
         environment: &Environment,
         observer: Option<Observer<'_, P>>,
@@ -174,7 +174,7 @@ impl<P: Protocol> Process<P> {
             events: Vec::new(),
         };
         let driver = self.driver.clone();
-        let driver = surroundings.happen(driver, happening);
+        let driver = surroundings.handle_input(driver, typed_input);
         let process = Self {
             id: self.id,
             driver,
@@ -196,31 +196,35 @@ struct Surroundings<'a, P: Protocol> {
 }
 
 impl<P: Protocol + 'static> Surroundings<'_, P> {
-    fn happen(&mut self, driver: Option<Driver<P>>, happening: Happening<P>) -> Option<Driver<P>> {
+    fn handle_input(
+        &mut self,
+        driver: Option<Driver<P>>,
+        typed_input: TypedInput<P>,
+    ) -> Option<Driver<P>> {
         let (protocol, id) = (self.protocol, self.id);
         let is_up = "something other than a start happens to a live process";
-        let mut driver = match happening {
-            Happening::Start => Driver::start(protocol, id, self.durable.clone(), self),
-            Happening::Crash => {
+        let mut driver = match typed_input {
+            TypedInput::Start => Driver::start(protocol, id, self.durable.clone(), self),
+            TypedInput::Crash => {
                 for record in driver.iter().flat_map(Driver::pending) {
                     self.events.push(Event::Lost(id, record.clone()));
                 }
                 return None;
             }
-            Happening::Flush => {
+            TypedInput::Flush => {
                 let mut driver = driver.expect(is_up);
                 driver.durable(protocol, id, 1, self);
                 driver
             }
-            Happening::Receive(envelope) => {
+            TypedInput::Receive(envelope) => {
                 let (from, message) = (envelope.from, envelope.message.clone());
                 self.input(driver.expect(is_up), Input::Receive { from, message })
             }
-            Happening::Timeout(timer) => {
+            TypedInput::Timeout(timer) => {
                 let timer = P::Timer::clone(&timer);
                 self.input(driver.expect(is_up), Input::Timeout(timer))
             }
-            Happening::Submit(request) => {
+            TypedInput::Submit(request) => {
                 let request = P::Request::clone(&request);
                 self.input(driver.expect(is_up), Input::Submit(request))
             }
@@ -330,7 +334,7 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The parts of a process that determine whether a message is obsolete. Unflushed disk records and
+/// The parts of a process that determine whether a message is spent. Unflushed disk records and
 /// the effects that wait for them are left out, because they must not affect that decision.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {

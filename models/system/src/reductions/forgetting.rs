@@ -62,7 +62,7 @@ use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol, Release};
 
 use crate::ids::interned::Interned;
-use crate::ids::{Scratch, inquiry};
+use crate::ids::{Scratch, spent_check};
 use crate::model::store::Stores;
 use crate::model::{Application, System, SystemState};
 use crate::processes::text::Notation;
@@ -71,17 +71,17 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are obsolete in at least one combination of visited states.
+    /// The number of messages that are spent in at least one combination of visited states.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
-    /// How many times the check delivered an obsolete message.
+    /// How many times the check delivered a spent message.
     pub deliveries: usize,
     /// The first violation that was found, if there is any.
     pub violation: Option<Violation<P>>,
 }
 
-/// A message that the application wrongly declares spent (obsolete).
+/// A message that the application wrongly declares spent.
 #[derive_where(Clone, Debug)]
 pub struct Violation<P: Protocol + 'static> {
     /// The message.
@@ -90,17 +90,17 @@ pub struct Violation<P: Protocol + 'static> {
     pub fault: Fault<P>,
 }
 
-/// The reason why a message that is declared spent (obsolete) cannot safely be discarded.
+/// The reason why a message that is declared spent cannot safely be discarded.
 #[derive_where(Clone, Debug)]
 pub enum Fault<P: Protocol + 'static> {
-    /// A step of the sender or the receiver makes the obsolete message relevant again.
+    /// A step of the sender or the receiver makes the spent message relevant again.
     Revived {
         /// The process before the step.
         before: Process<P>,
         /// The process after the step.
         after: Process<P>,
     },
-    /// Recording a request or an output in the history makes the obsolete message relevant again.
+    /// Recording a request or an output in the view makes the spent message relevant again.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
@@ -109,7 +109,7 @@ pub enum Fault<P: Protocol + 'static> {
         /// Descriptions of the effects and the state change that the delivery would cause.
         consequences: Vec<String>,
     },
-    /// The receiver sends a reply that is not itself obsolete.
+    /// The receiver sends a reply that is not itself spent.
     Answered {
         /// The receiver.
         receiver: Process<P>,
@@ -186,8 +186,8 @@ impl<P: Protocol + 'static> Violation<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// True if the message is obsolete: by some rule of the application, it can no longer have an
-    /// effect. States that differ only in obsolete messages are equivalent.
+    /// True if the message is spent: by some rule of the application, it can no longer have an
+    /// effect. States that differ only in spent messages are equivalent.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -196,13 +196,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         (self.on_ids()).is_spent(&self.ids_of(state), message, &mut Scratch::default())
     }
 
-    /// Turns this reduction off, so that spent (obsolete) messages stay in flight.
+    /// Turns this reduction off, so that spent messages stay in flight.
     pub fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self
     }
 
-    /// Checks a step of the unreduced model (`whole`). True if spent (obsolete) messages stay
+    /// Checks a step of the unreduced model (`whole`). True if spent messages stay
     /// spent, and delivering a spent message causes nothing but replies that are spent or lost.
     pub fn keeps_spent_messages_spent(
         &self,
@@ -252,41 +252,41 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             && sent.iter().all(|envelope| is_spent(next, envelope))
     }
 
-    /// Checks that spent (obsolete) messages have no effect, by running the protocol on each of
+    /// Checks that spent messages have no effect, by running the protocol on each of
     /// them. Call this only after an exhaustive search of this system.
     pub fn check_forgetting(&self) -> Asked<P> {
-        let inquired = self.on_ids().check_forgetting();
+        let result = self.on_ids().check_forgetting();
         Asked {
-            messages: inquired.messages,
-            parts: inquired.parts,
-            deliveries: inquired.deliveries,
-            violation: (inquired.violation).map(|violation| self.stores.violation(violation)),
+            messages: result.messages,
+            parts: result.parts,
+            deliveries: result.deliveries,
+            violation: (result.violation).map(|violation| self.stores.violation(violation)),
         }
     }
 }
 
 impl<P: Protocol + 'static> Stores<P> {
-    pub(crate) fn violation(&self, (message, fault): inquiry::Violation) -> Violation<P> {
+    pub(crate) fn violation(&self, (message, fault): spent_check::Violation) -> Violation<P> {
         let process = |id| Process::clone(&self.processes.get(id));
         let envelope = |id| Envelope::clone(&self.network.envelopes.get(id));
         Violation {
             message: envelope(message),
             fault: match fault {
-                inquiry::Fault::Revived { before, after } => Fault::Revived {
+                spent_check::Fault::Revived { before, after } => Fault::Revived {
                     before: process(before),
                     after: process(after),
                 },
-                inquiry::Fault::RevivedByView => Fault::RevivedByView,
-                inquiry::Fault::Changes(receiver, consequences) => Fault::Changes {
+                spent_check::Fault::RevivedByView => Fault::RevivedByView,
+                spent_check::Fault::Changes(receiver, consequences) => Fault::Changes {
                     receiver: process(receiver),
                     consequences,
                 },
-                inquiry::Fault::Answered { receiver, answer } => Fault::Answered {
+                spent_check::Fault::Answered { receiver, answer } => Fault::Answered {
                     receiver: process(receiver),
                     answer: envelope(answer),
                 },
-                inquiry::Fault::Endless => Fault::Endless,
-                inquiry::Fault::Panics(receiver, message) => Fault::Panics {
+                spent_check::Fault::Endless => Fault::Endless,
+                spent_check::Fault::Panics(receiver, message) => Fault::Panics {
                     receiver: process(receiver),
                     message,
                 },

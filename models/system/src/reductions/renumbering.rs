@@ -14,7 +14,7 @@ use quorate_checker::quotient::{Quotient, Representative};
 use quorate_checker::{Condition, Fairness, Property};
 
 use crate::ids::interned::{Interned, Memo, content_hash};
-use crate::ids::renumbering::{Form, NumberCode, Renumberer};
+use crate::ids::renumbering::{Form, NumberCallbacks, Renumberer};
 pub use crate::ids::renumbering::{Number, Renaming};
 use crate::ids::scope::{Reads, address, scoped};
 use crate::ids::state::{Counters, parts_mut};
@@ -47,8 +47,8 @@ pub fn bound_unstable_campaigns<P: Protocol + 'static, A: Application<P> + 'stat
 ) {
     let (numbering, _) = classes.model.numbering.expect("the system has a numbering");
     classes.model.unstable_campaigns = Some(Box::new(move |typed, state, _| {
-        let (system, code) = (&typed.on_ids(), &Numbered(typed, numbering));
-        let numbers = Renumberer { system, code }.numbers(state);
+        let (system, callbacks) = (&typed.on_ids(), &Numbered(typed, numbering));
+        let numbers = Renumberer { system, callbacks }.numbers(state);
         allows(&typed.tables.numbers.sets.get(numbers).numbers)
     }));
 }
@@ -73,13 +73,13 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
     property
 }
 
-/// Adapts a typed `Numbering` to the `NumberCode` callbacks, which work on ids.
+/// Adapts a typed `Numbering` to `NumberCallbacks`, which work on ids.
 pub(crate) struct Numbered<'a, P: Protocol + 'static, A: Application<P> + 'static>(
     pub &'a System<P, A>,
     pub &'a dyn Numbering<P, A>,
 );
 
-impl<P: Protocol + 'static, A: Application<P> + 'static> NumberCode for Numbered<'_, P, A> {
+impl<P: Protocol + 'static, A: Application<P> + 'static> NumberCallbacks for Numbered<'_, P, A> {
     fn numbers(&self, part: Part) -> BTreeSet<Number> {
         let Self(system, numbering) = self;
         match part {
@@ -145,8 +145,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         choose: impl Fn(&[Number], Faults) -> Renaming,
     ) -> SystemState<P, A> {
         let (mut ids, faults) = (self.ids_of(state), self.faults_left(state.counters()));
-        let (system, code) = (&self.on_ids(), &Numbered(self, numbering));
-        Renumberer { system, code }.by(&|numbers| choose(numbers, faults), &mut ids);
+        let (system, callbacks) = (&self.on_ids(), &Numbered(self, numbering));
+        Renumberer { system, callbacks }.by(&|numbers| choose(numbers, faults), &mut ids);
         self.typed(&ids)
     }
 
@@ -161,9 +161,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 
     fn in_form(&self, state: &SystemState<P, A>, form: Form) -> SystemState<P, A> {
         let (numbering, _) = self.numbering.expect("the system has a numbering");
-        let (system, code) = (&self.on_ids(), &Numbered(self, numbering));
+        let (system, callbacks) = (&self.on_ids(), &Numbered(self, numbering));
         let mut ids = self.ids_of(state);
-        Renumberer { system, code }.to_form(form, &mut ids);
+        Renumberer { system, callbacks }.to_form(form, &mut ids);
         self.typed(&ids)
     }
 

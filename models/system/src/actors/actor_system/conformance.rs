@@ -17,7 +17,7 @@ use crate::actors::actor::ActorTimer;
 use crate::environment::NetworkKind;
 use crate::ids::interned::content_hash;
 use crate::model::{Application, System, SystemState};
-use crate::processes::process::Happening;
+use crate::processes::process::TypedInput;
 use crate::processes::{Action, Envelope, Event, InternedProcess, Process};
 
 /// The names of the two properties that `conform` adds.
@@ -80,26 +80,26 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Replays the input `happening` on the `ActorModel`. True if `process` ends up equal to
+    /// Replays `typed_input` on the `ActorModel`. True if `process` ends up equal to
     /// `after` and emits the messages and outputs in `events`. `state` supplies the other actors.
     fn takes(
         &self,
         mut state: State<P, A>,
-        (process, happening): (InternedProcess<P>, Happening<P>),
+        (process, typed_input): (InternedProcess<P>, TypedInput<P>),
         after: &Process<P>,
         events: &[Event<P>],
     ) -> bool {
         let (id, mut in_flight) = (process.id, Vec::new());
-        let action = match happening {
-            Happening::Receive(envelope) => {
+        let action = match typed_input {
+            TypedInput::Receive(envelope) => {
                 in_flight.push(Sent(envelope));
                 actor_action(Action::<P>::Deliver(envelope))
             }
-            Happening::Timeout(timer) => actor_action(Action::<P>::Timeout(id, timer)),
-            Happening::Submit(request) => actor_action(Action::<P>::Submit(id, request)),
-            Happening::Start => actor_action(Action::<P>::Recover(id)),
-            Happening::Crash => Some(ActorModelAction::Crash(id.index().into())),
-            Happening::Flush => None,
+            TypedInput::Timeout(timer) => actor_action(Action::<P>::Timeout(id, timer)),
+            TypedInput::Submit(request) => actor_action(Action::<P>::Submit(id, request)),
+            TypedInput::Start => actor_action(Action::<P>::Recover(id)),
+            TypedInput::Crash => Some(ActorModelAction::Crash(id.index().into())),
+            TypedInput::Flush => None,
         };
         self.put(&mut state, process);
         // Use a FIFO network, because it keeps every sent message, including duplicates.

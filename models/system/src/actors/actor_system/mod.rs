@@ -36,7 +36,7 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 /// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
 ///   them. A request reaches an actor as a timeout.
 /// * Actions are disabled if they exceed the limits on crashes, drops, partitions or timers.
-/// * Messages are lost if obsolete or over a network limit, and may be lost if the sender crashes.
+/// * Messages are lost if spent or over a network limit, and may be lost if the sender crashes.
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
 /// This model accepts the same properties as its `System`. The two also have the same states,
@@ -166,7 +166,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
                 lost.iter()
                     .for_each(|lost| network::lose(&mut next.network, Sent(*lost)));
                 let disk = next.actor_storages[id.index()].as_deref();
-                let down = Process::blank(id, disk.expect("an actor saves when it starts").clone());
+                let down =
+                    Process::unstarted(id, disk.expect("an actor saves when it starts").clone());
                 Arc::make_mut(&mut next.actor_states[id.index()]).process =
                     system.intern_process(down);
             }

@@ -23,7 +23,7 @@ pub enum Method {
     /// The property states that symmetry reduction is sound. It is checked on sampled states.
     Sample,
     /// A liveness property under partial synchrony. A separate search checks the runs after
-    /// stabilisation. It starts from each stored *tuple* (a state without its messages).
+    /// stabilisation. It starts from each stored tuple.
     FromTuples,
 }
 

@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering;
 use quorate::protocol::ProcessId;
 
 use super::admission::Method;
-use super::messages::Catalogue;
+use super::messages::MessageCache;
 use super::probe::unless_read;
-use crate::ids::judge::Judge;
+use crate::ids::evaluator::PropertyEvaluator;
 use crate::ids::model::{Class, Kind, Network, Predicate, Subject};
 use crate::ids::state::{State, parts};
 use crate::ids::{Action, Id, IdSystem, Message, Scratch};
@@ -24,7 +24,7 @@ struct Opaque {
 
 pub struct Evidence<'a> {
     subject: &'a dyn Subject,
-    judge: Judge<'a>,
+    evaluator: PropertyEvaluator<'a>,
     opaque: Vec<Opaque>,
     /// The index of the property that checks symmetry on sampled states.
     sampled: Option<usize>,
@@ -54,7 +54,7 @@ impl<'a> Evidence<'a> {
         });
         Self {
             subject,
-            judge: Judge::with_scopes(subject, scopes),
+            evaluator: PropertyEvaluator::with_scopes(subject, scopes),
             opaque: opaque.collect(),
             sampled: methods.iter().position(|method| *method == Method::Sample),
             messages: Vec::new(),
@@ -63,7 +63,7 @@ impl<'a> Evidence<'a> {
     }
 
     pub fn look_for(&mut self, open: &[usize]) {
-        self.judge.look_for(open);
+        self.evaluator.look_for(open);
         self.opaque.retain(|opaque| open.contains(&opaque.index));
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
@@ -75,9 +75,9 @@ impl<'a> Evidence<'a> {
         system: &IdSystem<'_>,
         (tuple, messages): (&[Id], &[Id]),
         parent: Option<&[Id]>,
-        catalogue: &mut Catalogue<'_>,
+        message_cache: &mut MessageCache<'_>,
     ) {
-        (self.judge).state(
+        (self.evaluator).state(
             system,
             alone(tuple),
             parent.map(alone),
@@ -89,15 +89,16 @@ impl<'a> Evidence<'a> {
         };
         self.messages.clear();
         for &id in messages {
-            let facts = catalogue.facts(id);
-            if is_new(facts.message.from) || is_new(facts.message.to) {
-                self.messages.push((facts.message, facts.link_slot));
+            let attributes = message_cache.attributes(id);
+            if is_new(attributes.message.from) || is_new(attributes.message.to) {
+                self.messages
+                    .push((attributes.message, attributes.link_slot));
             }
         }
-        (self.judge).messages(system, tuple, &self.messages, &mut self.witnessed);
+        (self.evaluator).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// True if stuttering steps must be checked, because an assertion in `crate::promises` failed.
+    /// True if stuttering steps must be checked, because a promise is broken.
     /// `Opaque` properties do not need these steps. If this search finds no example or
     /// counterexample for such a property, the checker searches again without subsumption.
     #[inline]
@@ -106,11 +107,11 @@ impl<'a> Evidence<'a> {
     }
 
     /// Whether step properties must be checked on a delivery whose only effect is to send replies.
-    pub fn sees_answers(&self, system: &IdSystem<'_>) -> bool {
+    pub fn sees_replies(&self, system: &IdSystem<'_>) -> bool {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the `Opaque` state properties. `tuple` is the state without its `messages`.
+    /// Evaluates the `Opaque` state properties.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -143,7 +144,7 @@ impl<'a> Evidence<'a> {
         next: &[Id],
     ) {
         let step = (alone(tuple), action, alone(next));
-        (self.judge).step(system, step, |index| self.witnessed.push(index));
+        (self.evaluator).step(system, step, |index| self.witnessed.push(index));
         let subject = self.subject;
         self.evaluate_opaque(true, |index, network| {
             let state = shown(system, tuple, messages, network);

@@ -7,12 +7,12 @@ use smallvec::SmallVec;
 use super::Expansion;
 use super::admission::Method;
 use super::evidence::Evidence;
-use super::messages::{Catalogue, Delivery};
+use super::messages::{Delivery, MessageCache};
 use crate::ids::cache::{Cache, Key, key};
-use crate::ids::directory::Directory;
-use crate::ids::judge::whole_key;
+use crate::ids::evaluator::whole_key;
 use crate::ids::model::{Reduction, Subject};
 use crate::ids::orbits::Smallest;
+use crate::ids::record_cache::RecordCache;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
@@ -41,7 +41,7 @@ pub struct Split {
 type Visit<'v, 'a> = dyn FnMut(&mut Steps<'a>, &IdSystem<'_>, &mut Split, &[Action], bool) + 'v;
 
 pub struct Expander<'a> {
-    directory: Directory<'a>,
+    record_cache: RecordCache<'a>,
     pub steps: Steps<'a>,
 }
 
@@ -49,14 +49,13 @@ pub struct Steps<'a> {
     subject: &'a dyn Subject,
     is_symmetric: bool,
     scratch: Scratch,
-    catalogue: Catalogue<'a>,
+    message_cache: MessageCache<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
     /// Caches canonicalisation: hash of a `Split::tuple` → (permutation, hash of canonical form). A
     /// tuple is cached only if exactly one permutation yields its canonical form.
     orbits: Cache<(usize, Key)>,
-    /// Reusable buffers.
-    spare: Vec<(Split, Vec<Action>)>,
+    buffers: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
 }
 
@@ -66,20 +65,23 @@ impl<'a> Expander<'a> {
             subject,
             is_symmetric: subject.reduction() == Reduction::Orbits,
             scratch: Scratch::hiding_network(),
-            catalogue: Catalogue::new(subject),
+            message_cache: MessageCache::new(subject),
             evidence: Evidence::new(subject, methods),
             progress: Cache::default(),
             orbits: Cache::default(),
-            spare: Vec::new(),
+            buffers: Vec::new(),
             image: Vec::new(),
         };
-        let directory = Directory::new();
-        Self { directory, steps }
+        let record_cache = RecordCache::new();
+        Self {
+            record_cache,
+            steps,
+        }
     }
 
     pub fn begin_batch(&mut self, open: &[usize]) {
         self.steps.evidence.look_for(open);
-        self.directory.update(self.steps.subject.system().tables);
+        self.record_cache.update(self.steps.subject.system().tables);
     }
 
     /// Returns the initial states, ready for insertion into the set of stored states.
@@ -101,12 +103,12 @@ impl<'a> Expander<'a> {
     pub(super) fn expand(&mut self, numbers: &[Number], kept: &Antichains) -> Expansion {
         let (steps, mut expansion) = (&mut self.steps, Expansion::default());
         let system = &IdSystem {
-            directory: &self.directory,
+            record_cache: &self.record_cache,
             ..steps.subject.system()
         };
         for &number in numbers {
             let (tuple, messages) = kept.state(number);
-            steps.judge(system, tuple, messages, number);
+            steps.evaluate(system, tuple, messages, number);
             let mut visit = |steps: &mut Steps<'a>,
                              system: &IdSystem<'_>,
                              next: &mut Split,
@@ -114,7 +116,7 @@ impl<'a> Expander<'a> {
                              is_kept: bool| {
                 expansion.generated += 1;
                 if !is_kept {
-                    steps.judge_as_it_is(system, (&next.tuple, &next.messages), Some(tuple));
+                    steps.evaluate_unpermuted(system, (&next.tuple, &next.messages), Some(tuple));
                 } else if !steps.is_subsumed(system, next, kept) {
                     steps.close(system, next, &mut |_| ());
                     (expansion.candidates).push(steps.candidate(system, next, number));
@@ -134,8 +136,8 @@ impl<'a> Steps<'a> {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
             let in_flight = system.outbox(*outbox).in_flight.iter();
-            let (recorded, others): (Vec<_>, Vec<_>) =
-                in_flight.partition(|message| self.catalogue.facts(message.id).is_recorded);
+            let (recorded, others): (Vec<_>, Vec<_>) = in_flight
+                .partition(|message| self.message_cache.attributes(message.id).is_recorded);
             *outbox = system.tables.intern_outbox(&recorded);
             messages.extend(others.iter().map(|message| message.id));
         }
@@ -146,21 +148,21 @@ impl<'a> Steps<'a> {
         }
     }
 
-    fn judge_as_it_is(
+    fn evaluate_unpermuted(
         &mut self,
         system: &IdSystem<'_>,
         state: (&[Id], &[Id]),
         parent: Option<&[Id]>,
     ) {
-        (self.evidence).scoped_state(system, state, parent, &mut self.catalogue);
+        (self.evidence).scoped_state(system, state, parent, &mut self.message_cache);
         self.evidence.opaque_state(system, state.0, state.1);
     }
 
     /// Evaluates the properties on a stored state and, for sampled states, on permuted copies. The
     /// copies detect asymmetric properties: an example or counterexample that exists only in a copy
     /// will fail to replay.
-    fn judge(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
-        self.judge_as_it_is(system, (tuple, messages), None);
+    fn evaluate(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id], number: Number) {
+        self.evaluate_unpermuted(system, (tuple, messages), None);
         let is_sampled =
             |every| self.is_symmetric && (number < SAMPLE_FIRST || number.is_multiple_of(every));
         let (permutes, compares) = (is_sampled(PERMUTE_EVERY), is_sampled(COMPARE_EVERY));
@@ -173,8 +175,13 @@ impl<'a> Steps<'a> {
         for at in permutes.then(others).into_iter().flatten().take(count) {
             let mut other = State::from_slice(tuple);
             system.permute(tuple, at, &mut other);
-            self.catalogue.permute(messages, at, &mut self.image);
-            (self.evidence).scoped_state(system, (&other, &self.image), None, &mut self.catalogue);
+            self.message_cache.permute(messages, at, &mut self.image);
+            (self.evidence).scoped_state(
+                system,
+                (&other, &self.image),
+                None,
+                &mut self.message_cache,
+            );
         }
         if compares {
             self.evidence.sample(system, tuple, messages);
@@ -189,7 +196,7 @@ impl<'a> Steps<'a> {
         messages: &[Id],
         visit: &mut Visit<'_, 'a>,
     ) {
-        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        let (mut next, mut actions) = self.buffers.pop().unwrap_or_default();
         actions.clear();
         system.bounded_actions(tuple, &mut self.scratch, &mut actions);
         let timeouts = actions
@@ -197,16 +204,16 @@ impl<'a> Steps<'a> {
             .filter(|it| matches!(it, Action::Timeout(..)));
         let timeouts: SmallVec<[Action; 8]> = timeouts.copied().collect();
         for &id in messages {
-            let matters = match self.catalogue.delivery(system, tuple, id) {
+            let matters = match self.message_cache.delivery(system, tuple, id) {
                 Delivery::Ignored => {
                     self.evidence.sees_stuttering(system)
-                        && system.can_deliver(tuple, self.catalogue.facts(id).message)
+                        && system.can_deliver(tuple, self.message_cache.attributes(id).message)
                 }
-                Delivery::Answered => self.evidence.sees_answers(system),
+                Delivery::Answered => self.evidence.sees_replies(system),
                 Delivery::Other => true,
             };
             if matters {
-                actions.push(Action::Deliver(self.catalogue.facts(id).message));
+                actions.push(Action::Deliver(self.message_cache.attributes(id).message));
             }
         }
         for &action in &actions {
@@ -220,11 +227,11 @@ impl<'a> Steps<'a> {
                 _ => visit(self, system, &mut next, &[action], true),
             }
         }
-        self.spare.push((next, actions));
+        self.buffers.push((next, actions));
     }
 
-    /// True if a crash enables no new timeout and does not change the history of requests and
-    /// outputs (`VIEW`). Later steps of other processes can then be reordered before the crash.
+    /// True if a crash enables no new timeout and does not change the view.
+    /// Later steps of other processes can then be reordered before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -250,7 +257,7 @@ impl<'a> Steps<'a> {
         visit: &mut Visit<'_, 'a>,
     ) {
         visit(self, system, down, crashes, false);
-        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        let (mut next, mut actions) = self.buffers.pop().unwrap_or_default();
         actions.clear();
         system.faults(&down.tuple, &mut actions);
         for &action in &actions {
@@ -272,7 +279,7 @@ impl<'a> Steps<'a> {
                 crashes.pop();
             }
         }
-        self.spare.push((next, actions));
+        self.buffers.push((next, actions));
     }
 
     /// Applies `action` and evaluates the step properties. If the action changes `tuple`, writes
@@ -302,9 +309,10 @@ impl<'a> Steps<'a> {
         let actor = action.process();
         let is_any_touched = system.tables.forgetting.by_view && next.tuple[VIEW] != tuple[VIEW];
         for &id in messages {
-            let Message { from, to, .. } = self.catalogue.facts(id).message;
+            let Message { from, to, .. } = self.message_cache.attributes(id).message;
             let is_touched = is_any_touched || actor == Some(from) || actor == Some(to);
-            if !is_touched || !(self.catalogue).is_spent(system, &next.tuple, id, &mut self.scratch)
+            if !is_touched
+                || !(self.message_cache).is_spent(system, &next.tuple, id, &mut self.scratch)
             {
                 next.messages.push(id);
             }
@@ -328,17 +336,17 @@ impl<'a> Steps<'a> {
         next: &mut State,
     ) -> &'s [Id] {
         next.resize(tuple.len(), 0);
-        let is_recorded = |id| self.catalogue.facts(id).is_recorded;
+        let is_recorded = |id| self.message_cache.attributes(id).is_recorded;
         system.step_recording(tuple, action, next, &mut self.scratch, is_recorded)
     }
 
     /// True if the newly sent message `id` belongs in `Split::messages`.
     #[inline]
     fn stays(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> bool {
-        let facts = *self.catalogue.facts(id);
-        !facts.is_lost
-            && !facts.is_recorded
-            && !(self.catalogue).is_spent(system, tuple, id, &mut self.scratch)
+        let attributes = *self.message_cache.attributes(id);
+        !attributes.is_lost
+            && !attributes.is_recorded
+            && !(self.message_cache).is_spent(system, tuple, id, &mut self.scratch)
     }
 
     /// Repeatedly takes the steps whose only effect is to send messages, until no new message
@@ -353,18 +361,18 @@ impl<'a> Steps<'a> {
         }: &mut Split,
         taken: &mut dyn FnMut(Action),
     ) {
-        let (mut next, mut actions) = self.spare.pop().unwrap_or_default();
+        let (mut next, mut actions) = self.buffers.pop().unwrap_or_default();
         actions.clear();
         system.inputs(tuple, &mut actions);
         system.timeouts(tuple, &mut self.scratch, &mut actions);
         let mut seen = 0;
         while !actions.is_empty() || seen < messages.len() {
             let Some(action) = actions.pop().or_else(|| {
-                let message = self.catalogue.facts(messages[seen]).message;
+                let message = self.message_cache.attributes(messages[seen]).message;
                 let is_old =
                     inherited.is_some_and(|(actor, old)| seen < old && message.to != actor);
                 seen += 1;
-                match self.catalogue.delivery(system, tuple, message.id) {
+                match self.message_cache.delivery(system, tuple, message.id) {
                     Delivery::Ignored => None,
                     Delivery::Answered if is_old => None,
                     Delivery::Answered | Delivery::Other => Some(Action::Deliver(message)),
@@ -391,7 +399,7 @@ impl<'a> Steps<'a> {
                 }
             }
         }
-        self.spare.push((next, actions));
+        self.buffers.push((next, actions));
     }
 
     /// Canonicalises under symmetry. Also returns every permutation that gives the canonical form.
@@ -424,8 +432,8 @@ impl<'a> Steps<'a> {
             }
         };
         smallest.iter().any(|at| {
-            let summary = (self.catalogue).permute(&state.messages, *at, &mut self.image);
-            kept.subsumes(key, (summary, &self.image), &mut self.catalogue)
+            let summary = (self.message_cache).permute(&state.messages, *at, &mut self.image);
+            kept.subsumes(key, (summary, &self.image), &mut self.message_cache)
         })
     }
 
@@ -433,7 +441,7 @@ impl<'a> Steps<'a> {
         let (tuple, smallest) = self.canonical(system, &state.tuple);
         let mut images: SmallVec<[(_, Vec<Id>); 1]> = SmallVec::new();
         for at in smallest {
-            let summary = (self.catalogue).permute(&state.messages, at, &mut self.image);
+            let summary = (self.message_cache).permute(&state.messages, at, &mut self.image);
             if images.iter().all(|(known, _)| *known != summary) {
                 images.push((summary, self.image.clone()));
             }
@@ -451,7 +459,7 @@ impl<'a> Steps<'a> {
     /// first. That order usually reveals that a state is subsumed before the state is expanded.
     fn progress(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> u32 {
         let mut of = |kind, id, part| {
-            (self.progress).recall(key(kind, id, 0), || system.code.progress(part))
+            (self.progress).recall(key(kind, id, 0), || system.callbacks.progress(part))
         };
         let mut sum = of(0, tuple[VIEW], Part::View(tuple[VIEW]));
         let (processes, outboxes) = parts(tuple);

@@ -12,7 +12,7 @@ use crate::ids::{Id, IdSystem, Input, Message, Scratch};
 
 /// The cached attributes of a message.
 #[derive(Clone, Copy)]
-pub struct Facts<'a> {
+pub struct Attributes<'a> {
     pub message: Message,
     pub hash: u64,
     /// The message's index among all known messages that have the same receiver.
@@ -34,7 +34,7 @@ pub struct Facts<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies. `Facts::is_recorded` is false for every reply.
+    /// The receiver only sends replies. `Attributes::is_recorded` is false for every reply.
     Answered,
     /// The receiver changes state, emits an output, or sends a message whose `is_recorded` is true.
     Other,
@@ -48,9 +48,9 @@ struct Cell {
     is_past: Option<bool>,
 }
 
-pub struct Catalogue<'a> {
+pub struct MessageCache<'a> {
     subject: &'a dyn Subject,
-    facts: Vec<Facts<'a>>,
+    attributes: Vec<Attributes<'a>>,
     /// Indexed by the id of the receiver's state, then by the message's `inbox_slot`. A step looks
     /// up many messages for one receiver, so this layout touches few cache lines.
     cells: Vec<Vec<Cell>>,
@@ -62,11 +62,11 @@ pub struct Catalogue<'a> {
     stamp: u64,
 }
 
-impl<'a> Catalogue<'a> {
+impl<'a> MessageCache<'a> {
     pub fn new(subject: &'a dyn Subject) -> Self {
         Self {
             subject,
-            facts: Vec::new(),
+            attributes: Vec::new(),
             cells: Vec::new(),
             links: HashMap::default(),
             marks: Vec::new(),
@@ -75,44 +75,46 @@ impl<'a> Catalogue<'a> {
     }
 
     #[inline]
-    pub fn facts(&mut self, id: Id) -> &Facts<'a> {
-        if self.facts.len() <= id as usize {
+    pub fn attributes(&mut self, id: Id) -> &Attributes<'a> {
+        if self.attributes.len() <= id as usize {
             self.learn(id);
         }
-        &self.facts[id as usize]
+        &self.attributes[id as usize]
     }
 
     #[cold]
     fn learn(&mut self, last: Id) {
-        let IdSystem { tables, code, .. } = self.subject.system();
-        for id in self.facts.len() as Id..=last {
+        let IdSystem {
+            tables, callbacks, ..
+        } = self.subject.system();
+        for id in self.attributes.len() as Id..=last {
             let record = tables.message(id);
             let Message { from, to, .. } = record.message;
             let inbox = self.links.iter().filter(|((_, other), _)| *other == to);
             let inbox_slot = inbox.map(|(_, count)| count).sum();
             let link = self.links.entry((from, to)).or_default();
             *link += 1;
-            self.facts.push(Facts {
+            self.attributes.push(Attributes {
                 message: record.message,
                 hash: record.hash as u64,
                 inbox_slot,
                 link_slot: *link - 1,
                 is_lost: record.is_lost && tables.forgetting.is_on,
-                is_recorded: code.is_recorded(id),
-                key: code.merge_key(id),
+                is_recorded: callbacks.is_recorded(id),
+                key: callbacks.merge_key(id),
                 forms: &[],
             });
         }
-        self.marks.resize(self.facts.len(), 0);
+        self.marks.resize(self.attributes.len(), 0);
     }
 
     #[inline]
     fn cell(&mut self, tuple: &[Id], id: Id) -> (&mut Cell, Message) {
-        let Facts {
+        let Attributes {
             message,
             inbox_slot,
             ..
-        } = *self.facts(id);
+        } = *self.attributes(id);
         let receiver = parts(tuple).0[message.to.index()] as usize;
         if self.cells.len() <= receiver {
             self.cells.resize(receiver + 1, Vec::new());
@@ -149,7 +151,7 @@ impl<'a> Catalogue<'a> {
             .map_or(&[][..], |sent| system.tables.list(sent));
         let is_quiet = outcome.process == receiver
             && outcome.outputs.is_none()
-            && sent.iter().all(|id| !self.facts(*id).is_recorded);
+            && sent.iter().all(|id| !self.attributes(*id).is_recorded);
         let delivery = match (is_quiet, sent) {
             (true, []) => Delivery::Ignored,
             (true, _) => Delivery::Answered,
@@ -159,7 +161,7 @@ impl<'a> Catalogue<'a> {
         delivery
     }
 
-    /// Whether message `id` is obsolete in the state `tuple`, and should be removed.
+    /// Whether message `id` is spent in the state `tuple`, and should be removed.
     #[inline]
     pub fn is_spent(
         &mut self,
@@ -183,10 +185,10 @@ impl<'a> Catalogue<'a> {
             return self.summary(messages);
         }
         for &id in messages {
-            if self.facts(id).forms.is_empty() {
-                self.facts[id as usize].forms = self.subject.system().message_forms(id);
+            if self.attributes(id).forms.is_empty() {
+                self.attributes[id as usize].forms = self.subject.system().permuted_messages(id);
             }
-            permuted.push(self.facts[id as usize].forms[at]);
+            permuted.push(self.attributes[id as usize].forms[at]);
         }
         self.summary(permuted)
     }
@@ -195,7 +197,7 @@ impl<'a> Catalogue<'a> {
     pub fn summary(&mut self, messages: &[Id]) -> Summary {
         let mut summary = Summary::default();
         for &id in messages {
-            let hash = self.facts(id).hash;
+            let hash = self.attributes(id).hash;
             summary.bits[(hash >> 63) as usize] |= 1 << (hash >> 57 & 63);
             summary.hash = summary.hash.wrapping_add(hash);
         }
@@ -227,14 +229,15 @@ impl<'a> Catalogue<'a> {
 
     /// The distinct values of `Application::merge_key` for `messages`, sorted.
     pub fn keys(&mut self, messages: &[Id]) -> Vec<u64> {
-        let mut keys: Vec<u64> = (messages.iter().filter_map(|id| self.facts(*id).key)).collect();
+        let mut keys: Vec<u64> =
+            (messages.iter().filter_map(|id| self.attributes(*id).key)).collect();
         keys.sort_unstable();
         keys.dedup();
         keys
     }
 }
 
-impl MessageSets for Catalogue<'_> {
+impl MessageSets for MessageCache<'_> {
     #[inline]
     fn select(&mut self, set: &[Id]) {
         self.mark(set);

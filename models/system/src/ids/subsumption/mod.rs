@@ -1,6 +1,6 @@
 //! Subsumption: skips a state if another state differs only by having more messages in flight.
 //!
-//! A state's *tuple* holds the processes, the application's history, the fault counters and the
+//! A state's *tuple* holds the processes, the view, the fault counters and the
 //! messages that satisfy `Application::is_recorded`. Only states with equal tuples are compared.
 //!
 //! * **Claim:** the search still reaches every tuple. The network is a set from which a delivery
@@ -34,7 +34,7 @@ pub mod replay;
 use admission::{Declined, Method};
 use expander::Expander;
 use liveness::Liveness;
-use messages::Catalogue;
+use messages::MessageCache;
 
 /// How many states of a batch a thread takes at a time.
 const CHUNK: usize = 32;
@@ -86,7 +86,7 @@ struct Search<'a> {
     mode: Mode,
     settings: &'a Settings<'a>,
     expanders: Vec<Expander<'a>>,
-    catalogue: Catalogue<'a>,
+    message_cache: MessageCache<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
     /// Counts the liveness search's visits to *transient* states: stabilised but not quiescent.
@@ -128,7 +128,7 @@ pub fn search<'a>(
         mode,
         settings,
         expanders: threads.map(|_| Expander::new(subject, &methods)).collect(),
-        catalogue: Catalogue::new(subject),
+        message_cache: MessageCache::new(subject),
         queue: Queue::default(),
         result: Subsumed {
             end: End::Exhausted,
@@ -187,7 +187,7 @@ fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> 
 }
 
 impl Search<'_> {
-    fn run(&mut self, judges_liveness: bool) -> Result<End, Declined> {
+    fn run(&mut self, checks_liveness: bool) -> Result<End, Declined> {
         let initial = probe::guarded(|| self.expanders[0].begin())?;
         self.insert(initial);
         let mut growth = Growth::new(self.settings);
@@ -196,7 +196,7 @@ impl Search<'_> {
             (progress.unique, progress.frontier) =
                 (self.result.kept.states(), self.queue.waiting());
             self.monitor.report(progress);
-            if judges_liveness && let Some(end) = self.advance_liveness()? {
+            if checks_liveness && let Some(end) = self.advance_liveness()? {
                 return Ok(end);
             }
             if self.has_found_enough() {
@@ -312,7 +312,7 @@ impl Search<'_> {
         let merges = self.mode == Mode::Merging;
         for candidate in expansion.candidates {
             let (progress, kept) = (candidate.progress, &mut result.kept);
-            if let Some(number) = kept.insert(candidate, merges, &mut self.catalogue) {
+            if let Some(number) = kept.insert(candidate, merges, &mut self.message_cache) {
                 let messages = kept.state(number).1.len() as u32;
                 self.queue.push(number, progress, messages, kept);
                 result.progress.depth = result.progress.depth.max(kept.depth(number) as usize);

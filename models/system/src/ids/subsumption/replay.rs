@@ -9,20 +9,20 @@ use crate::ids::{Action, Id, IdSystem, Scratch};
 
 /// Finds a run that reaches the stored state with index `number`, up to symmetry. Returns the run's
 /// initial state, final state and actions, or `None` if the system has no such run.
-pub fn way(
+pub fn run_to(
     subject: &dyn Subject,
     kept: &Antichains,
     number: Number,
 ) -> Option<(State, Split, Vec<Action>)> {
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
-    let way = kept.way_to(number);
+    let path = kept.way_to(number);
     let (initial, mut state, mut actions) =
         subject.init_states().into_iter().find_map(|initial| {
             let (mut state, mut actions) = (steps.split(system, &initial), Vec::new());
             steps.close(system, &mut state, &mut |action| actions.push(action));
-            is_node(steps, system, &state, way[0]).then_some((initial, state, actions))
+            is_node(steps, system, &state, path[0]).then_some((initial, state, actions))
         })?;
-    for &node in &way[1..] {
+    for &node in &path[1..] {
         let mut successors = successors(steps, system, &state).into_iter();
         let (next, taken) = successors.find(|(next, _)| is_node(steps, system, next, node))?;
         state = next;
@@ -40,7 +40,7 @@ pub fn witness(
     number: Number,
 ) -> Option<IdRun> {
     let (system, steps) = (&subject.system(), &mut Expander::new(subject, &[]).steps);
-    let (initial, state, actions) = way(subject, kept, number)?;
+    let (initial, state, actions) = run_to(subject, kept, number)?;
     let endings = successors(steps, system, &state).into_iter();
     // `successors` omits no-op steps and steps that only send messages. The run may have to end
     // with such a step, so also try each enabled action.
@@ -59,17 +59,31 @@ pub fn witness(
 }
 
 /// Removes steps from `run` while it remains an example or counterexample of `property`.
-pub fn shortened(subject: &dyn Subject, property: usize, mut run: IdRun) -> IdRun {
+pub fn shortened(subject: &dyn Subject, property: usize, run: IdRun) -> IdRun {
+    shorten(
+        run,
+        |run| run.steps.iter().map(|(action, _)| *action).collect(),
+        |run, actions| to_witness(subject, property, &run.initial, actions),
+    )
+}
+
+/// Removes one action at a time from `run`, last first, until no removal succeeds. `replay` builds
+/// a run from the remaining actions, or returns `None` to reject the removal.
+pub(super) fn shorten<R>(
+    mut run: R,
+    actions_of: impl Fn(&R) -> Vec<Action>,
+    replay: impl Fn(&R, &[Action]) -> Option<R>,
+) -> R {
     loop {
-        let length = run.steps.len();
+        let length = actions_of(&run).len();
         for at in (0..length).rev() {
-            let mut actions: Vec<Action> = run.steps.iter().map(|(action, _)| *action).collect();
+            let mut actions = actions_of(&run);
             if at < actions.len() {
                 actions.remove(at);
-                run = to_witness(subject, property, &run.initial, &actions).unwrap_or(run);
+                run = replay(&run, &actions).unwrap_or(run);
             }
         }
-        if run.steps.len() == length {
+        if actions_of(&run).len() == length {
             return run;
         }
     }

@@ -7,10 +7,10 @@ use quorate::protocol::{Permutation, Permute, ProcessId};
 use quorate_checker::panic_message;
 
 use super::{Permutable, permuted_process};
-use crate::ids::{Id, Input, News, Outcome};
+use crate::ids::{Id, Input, Outcome, ViewUpdate};
 use crate::model::store::Reported;
 use crate::model::{Application, System};
-use crate::processes::process::{Happening, InternedProcess};
+use crate::processes::process::{InternedProcess, TypedInput};
 use crate::processes::{Envelope, Event};
 
 type Difference = Result<(), Vec<String>>;
@@ -88,24 +88,24 @@ where
         at: usize,
     ) -> Result<(), String> {
         let (to, stores) = (self.permutation(at), &self.stores);
-        let (happening, what) = match stores.happening(input) {
-            Happening::Start => (Happening::Start, "a start".to_owned()),
-            Happening::Receive(envelope) => {
+        let (typed_input, what) = match stores.typed_input(input) {
+            TypedInput::Start => (TypedInput::Start, "a start".to_owned()),
+            TypedInput::Receive(envelope) => {
                 let permuted = self.envelope(self.message_id(envelope.permuted(to)));
-                (Happening::Receive(permuted), format!("{envelope:?}"))
+                (TypedInput::Receive(permuted), format!("{envelope:?}"))
             }
-            Happening::Timeout(timer) => {
+            TypedInput::Timeout(timer) => {
                 let permuted = stores.timers.interned(other.id, timer.permuted(to));
-                (Happening::Timeout(permuted), format!("timeout {timer:?}"))
+                (TypedInput::Timeout(permuted), format!("timeout {timer:?}"))
             }
-            Happening::Submit(request) => {
+            TypedInput::Submit(request) => {
                 let permuted = stores.requests.interned(other.id, request.permuted(to));
-                (Happening::Submit(permuted), format!("{request:?}"))
+                (TypedInput::Submit(permuted), format!("{request:?}"))
             }
-            Happening::Flush => (Happening::Flush, "a flush".to_owned()),
-            Happening::Crash => (Happening::Crash, "a crash".to_owned()),
+            TypedInput::Flush => (TypedInput::Flush, "a flush".to_owned()),
+            TypedInput::Crash => (TypedInput::Crash, "a crash".to_owned()),
         };
-        let after = || other.after(happening, &self.protocol, self.environment(), None);
+        let after = || other.after(typed_input, &self.protocol, self.environment(), None);
         let (after, events) = catch_unwind(AssertUnwindSafe(after))
             .map_err(|panic| format!("{what}: one panics: {}", panic_message(&*panic)))?;
         let stay = self.permutation(0);
@@ -154,7 +154,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that permuting the application state `id` also permutes its requests and successors.
+    /// Checks that permuting the view `id` also permutes its requests and successors.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {
@@ -189,18 +189,18 @@ where
                     "one enables the requests {expected:?}, but the other enables {found:?}"
                 )));
             }
-            for (news, next) in record.known_steps() {
-                let news = match news {
-                    News::Submitted(request) => {
+            for (update, next) in record.known_steps() {
+                let update = match update {
+                    ViewUpdate::Submitted(request) => {
                         let process = stores.requests.owner(request).permuted(to);
                         let request = stores.requests.get(request).permuted(to);
-                        News::Submitted(stores.requests.intern(process, request))
+                        ViewUpdate::Submitted(stores.requests.intern(process, request))
                     }
-                    News::Outputs(outputs) => {
+                    ViewUpdate::Outputs(outputs) => {
                         let process = stores.outputs.owner(outputs).permuted(to);
                         let outputs = self.permuted_outputs(outputs, to);
                         let observed = Vec::new();
-                        News::Outputs(
+                        ViewUpdate::Outputs(
                             stores
                                 .outputs
                                 .intern(process, Reported { outputs, observed }),
@@ -208,7 +208,7 @@ where
                     }
                 };
                 let expected = self.views.get(next).permuted(to);
-                let found = self.views.get(system.view_after(other_id, news));
+                let found = self.views.get(system.view_after(other_id, update));
                 if expected != *found {
                     return Err(differ(format!(
                         "one becomes {expected:?}, but the other becomes {:?}",

@@ -9,7 +9,7 @@ use quorate_checker::synchronous::cascades::{Cascades, Reaction};
 
 use super::goals::{Goals, Seen};
 use crate::ids::cache::Cache;
-use crate::ids::judge::all_but_network;
+use crate::ids::evaluator::all_but_network;
 use crate::ids::state::{Counters, State, parts};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
@@ -20,7 +20,7 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
 
 /// Looks for a delivery or disk flush that can trigger itself through a chain of messages. Such a
 /// cycle could keep the network from draining after stabilisation. Messages that were discarded as
-/// obsolete are ignored here, because `check_forgetting` verifies that they have no effect.
+/// spent are ignored here, because `check_forgetting` verifies that they have no effect.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -44,7 +44,7 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
                     if at == 0 {
                         id
                     } else {
-                        system.message_forms(id)[at]
+                        system.permuted_messages(id)[at]
                     }
                 };
                 let states = [process, outcome.process].map(|id| {
@@ -92,22 +92,22 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
-    let mut judge = |state: &[Id]| {
+    let mut evaluator = |state: &[Id]| {
         cache.recall(all_but_network(system, state), || {
             let marks = goals.marks(state);
-            (marks, goals.tell_apart(system, state, marks))
+            (marks, goals.is_asymmetric_in(system, state, marks))
         })
     };
     let mut note = |from: &[Id], to: &[Id]| {
-        let [before, after] = [from, to].map(&mut judge);
+        let [before, after] = [from, to].map(&mut evaluator);
         seen.step(before.0, after.0);
-        // If `tell_apart` found an asymmetric property, record every permuted copy of the step too.
+        // If `is_asymmetric_in` returned true, record every permuted copy of the step too.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
                     let mut permuted = State::from_slice(state);
                     system.permute(state, at, &mut permuted);
-                    judge(&permuted).0
+                    evaluator(&permuted).0
                 });
                 seen.step(before, after);
             }

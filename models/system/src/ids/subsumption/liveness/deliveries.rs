@@ -8,15 +8,15 @@ use smallvec::SmallVec;
 
 use super::goals::{Goals, Marks, Seen};
 use crate::ids::cache::{Cache, Key};
+use crate::ids::evaluator::{all_but_network, whole_key};
 use crate::ids::invariants::Invariants;
-use crate::ids::judge::{all_but_network, whole_key};
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Input, Scratch};
 
 /// After this many deliveries and flushes without a timeout, the sequence is presumed endless.
 const DELIVERIES_MAX: usize = 500;
 /// The `ends` cache is cleared between searches if it holds more states than this.
-const REMEMBERED_MAX: usize = 200_000;
+const CACHED_STATES_MAX: usize = 200_000;
 const CHECK_EVERY: usize = 1 << 14;
 
 /// A sequence of actions in which the network never drains.
@@ -27,7 +27,7 @@ pub struct Endless {
 }
 
 /// The reason why the successors of a quiescent state could not be computed.
-pub enum Trouble {
+pub enum DeliveryError {
     Endless(Endless),
     /// A liveness goal distinguishes between interchangeable processes, so symmetry is unsound.
     Asymmetric,
@@ -64,7 +64,7 @@ impl Mode {
 }
 
 enum Halt {
-    Trouble(Trouble),
+    DeliveryError(DeliveryError),
     Changes(ProcessId),
 }
 
@@ -86,8 +86,8 @@ pub struct Deliveries<'a> {
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
     /// The depth-first stack. Each entry is a state's hash and the action that led to that state.
-    way: Vec<(Key, Action)>,
-    spare: Vec<Vec<Action>>,
+    path: Vec<(Key, Action)>,
+    buffers: Vec<Vec<Action>>,
     /// The number of states visited since the resource limits were last checked.
     uncounted: usize,
 }
@@ -96,7 +96,7 @@ impl<'a> Deliveries<'a> {
     pub fn new(goals: Goals<'a>, is_symmetric: bool) -> Self {
         Self {
             scratch: Scratch {
-                keeps_view: goals.blanks.is_some(),
+                keeps_view: goals.placeholders.is_some(),
                 ignores_turns: is_symmetric,
                 ..Scratch::default()
             },
@@ -109,8 +109,8 @@ impl<'a> Deliveries<'a> {
             marks: Cache::default(),
             ends: HashMap::default(),
             parts: Cache::default(),
-            way: Vec::new(),
-            spare: Vec::new(),
+            path: Vec::new(),
+            buffers: Vec::new(),
             uncounted: 0,
         }
     }
@@ -120,7 +120,7 @@ impl<'a> Deliveries<'a> {
         (self.marks).recall(all_but_network(system, state), || {
             let marks = self.goals.marks(state);
             self.has_seen_asymmetry |=
-                self.is_symmetric && self.goals.tell_apart(system, state, marks);
+                self.is_symmetric && self.goals.is_asymmetric_in(system, state, marks);
             marks
         })
     }
@@ -151,26 +151,26 @@ impl<'a> Deliveries<'a> {
         marks: Marks,
         action: Action,
         next: &[Id],
-    ) -> Result<Vec<End>, Trouble> {
-        if self.ends.len() > REMEMBERED_MAX {
+    ) -> Result<Vec<End>, DeliveryError> {
+        if self.ends.len() > CACHED_STATES_MAX {
             self.ends.clear();
         }
         // `ends_by_parts` skips intermediate states, which is sound under two conditions. Every
-        // goal must be eventually-always, which `blanks.is_some()` implies. Every goal must also be
-        // false in the same state, just before or just after `action`.
-        let is_blind = self.goals.blanks.is_some()
+        // goal must be eventually-always, which `placeholders.is_some()` implies. Every goal must
+        // also be false in the same state, just before or just after `action`.
+        let is_blind = self.goals.placeholders.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
         let mut ends = match by_parts.flatten() {
             Some(ends) => ends
                 .into_iter()
-                .map(|end| (end, self.goals.lasting))
+                .map(|end| (end, self.goals.eventually_always))
                 .collect_vec(),
             None => {
-                self.way.clear();
+                self.path.clear();
                 let list = match self.search(context, Mode::Whole(marks), action, next) {
                     Ok(list) => list,
-                    Err(Halt::Trouble(trouble)) => return Err(trouble),
+                    Err(Halt::DeliveryError(trouble)) => return Err(trouble),
                     Err(Halt::Changes(_)) => unreachable!("no process is taken for unchanging"),
                 };
                 let ends = unpacked(system.tables.list(list));
@@ -262,26 +262,27 @@ impl<'a> Deliveries<'a> {
         state: &[Id],
         (inside, unchanging): (ProcessSet, ProcessSet),
     ) -> Option<(Id, Option<ProcessId>)> {
-        let (mut part, (_, blanks)) = (State::from_slice(state), self.goals.blanks.as_ref()?);
+        let (mut part, (_, placeholders)) =
+            (State::from_slice(state), self.goals.placeholders.as_ref()?);
         for id in system
             .tables
             .process_ids()
             .filter(|id| !inside.contains(*id))
         {
-            parts_mut(&mut part).0[id.index()] = blanks[id.index()];
+            parts_mut(&mut part).0[id.index()] = placeholders[id.index()];
         }
         Counters::update(&mut part, |it| it.campaigned = None);
         let mode = Mode::Part(unchanging);
         let key = mode.key(system, &part);
         self.parts.get(key).or_else(|| {
-            self.way.clear();
+            self.path.clear();
             self.scratch.holds_messages = true;
             let searched = self.search(context, mode, action, &part);
             self.scratch.holds_messages = false;
             let result = match searched {
                 Ok(list) => (list, None),
                 Err(Halt::Changes(process)) => (0, Some(process)),
-                Err(Halt::Trouble(_)) => return None,
+                Err(Halt::DeliveryError(_)) => return None,
             };
             self.parts.insert(key, result);
             Some(result)
@@ -308,20 +309,20 @@ impl<'a> Deliveries<'a> {
         if (self.ends.len() + 1).is_multiple_of(CHECK_EVERY)
             && let Some(end) = context.1(std::mem::take(&mut self.uncounted))
         {
-            return Err(Halt::Trouble(Trouble::Limit(end)));
+            return Err(Halt::DeliveryError(DeliveryError::Limit(end)));
         }
         self.uncounted += 1;
         self.check(state, action.process());
-        let repeats = self.way.iter().position(|(known, _)| *known == key);
-        self.way.push((key, action));
-        if repeats.is_some() || self.way.len() > DELIVERIES_MAX {
-            return Err(Halt::Trouble(Trouble::Endless(Endless {
-                actions: self.way.iter().map(|(_, action)| *action).collect(),
+        let repeats = self.path.iter().position(|(known, _)| *known == key);
+        self.path.push((key, action));
+        if repeats.is_some() || self.path.len() > DELIVERIES_MAX {
+            return Err(Halt::DeliveryError(DeliveryError::Endless(Endless {
+                actions: self.path.iter().map(|(_, action)| *action).collect(),
                 cycle: repeats.map(|at| at + 1),
             })));
         }
         let (tables, mut next) = (system.tables, State::from_slice(state));
-        let mut actions = self.spare.pop().unwrap_or_default();
+        let mut actions = self.buffers.pop().unwrap_or_default();
         actions.clear();
         system.arrivals(state, &mut actions);
         let (mode, due) = match mode {
@@ -357,7 +358,7 @@ impl<'a> Deliveries<'a> {
                 lists.push(list);
             }
         }
-        self.spare.push(actions);
+        self.buffers.push(actions);
         let (ends, goals) = (|list: &Id| unpacked(tables.list(*list)), &self.goals);
         let list = match lists[..] {
             [] => tables.intern_list(&packed((tables.intern_list(state), due))),
@@ -372,7 +373,7 @@ impl<'a> Deliveries<'a> {
                 tables.intern_list(&words.collect_vec())
             }
         };
-        self.way.pop();
+        self.path.pop();
         self.ends.insert(key, list);
         Ok(list)
     }

@@ -9,9 +9,9 @@ use crate::ids::model::{Class, Kind, Network, Predicate, Subject, outlines};
 use crate::ids::scope::Reads;
 use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
-use crate::ids::{Id, IdSystem, News};
+use crate::ids::{Id, IdSystem, ViewUpdate};
 
-/// `Goals::tell_apart` tries all permutations up to this group size, and only swaps beyond it.
+/// `is_asymmetric_in` tries all permutations up to this group size, and only swaps beyond it.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
@@ -63,11 +63,11 @@ pub struct Goals<'a> {
     pub with_trigger: Mask,
     /// The bits of the *eventually always* properties. A cycle violates such a property if the goal
     /// is false in some state of the cycle. For other properties, it must be false in every state.
-    pub lasting: Mask,
-    /// The placeholders with which `forget` overwrites irrelevant data. The first list has an
-    /// application state per `Stage` of the client. The second has a crashed state per process.
+    pub eventually_always: Mask,
+    /// The placeholders with which `forget` overwrites irrelevant data. The first list has a
+    /// view per `Stage` of the client. The second has a crashed state per process.
     /// `None` if the data may matter: a property may read it, or the application retries requests.
-    pub blanks: Option<(Vec<Id>, Vec<Id>)>,
+    pub placeholders: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
 
@@ -81,8 +81,8 @@ impl<'a> Goals<'a> {
             goals: Vec::new(),
             triggers: Vec::new(),
             with_trigger: 0,
-            lasting: 0,
-            blanks: None,
+            eventually_always: 0,
+            placeholders: None,
             empty_outbox: subject.system().tables.intern_outbox(&[]),
         };
         let system = subject.system();
@@ -103,17 +103,20 @@ impl<'a> Goals<'a> {
             (this.triggers).extend((0..cases).map(|case| Predicate::In(trigger(index, case))));
             match outline.kind {
                 Kind::LeadsTo(_) => this.with_trigger |= bits,
-                Kind::EventuallyAlways => this.lasting |= bits,
+                Kind::EventuallyAlways => this.eventually_always |= bits,
                 _ => {}
             }
             this.properties.push((index, bits));
             reads_all |= outline.goal.reads != Reads::Running || outline.trigger.is_some();
         }
         if let Some(initial) = subject.init_states().first().filter(|_| !reads_all) {
-            let blanks = system.tables.process_ids().map(|id| system.code.blank(id));
+            let placeholders = system
+                .tables
+                .process_ids()
+                .map(|id| system.callbacks.unstarted(id));
             let last = system.tables.settles.as_ref().map_or(0, |it| it.last_stage);
-            let views = (0..=last).map(|stage| system.code.view_at(initial[VIEW], stage));
-            this.blanks = Some((views.collect(), blanks.collect()));
+            let views = (0..=last).map(|stage| system.callbacks.view_at(initial[VIEW], stage));
+            this.placeholders = Some((views.collect(), placeholders.collect()));
         }
         Ok(this)
     }
@@ -140,7 +143,7 @@ impl<'a> Goals<'a> {
 
     /// True if permuting the processes of `state` changes how many goals or triggers of some
     /// property hold. This compares counts, because even a symmetric property's goals may reorder.
-    pub fn tell_apart(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
+    pub fn is_asymmetric_in(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
         };
@@ -172,34 +175,34 @@ impl<'a> Goals<'a> {
     }
 
     /// Combines the unmet goals of two consecutive segments of a run. Takes the union for
-    /// *eventually always* goals (`lasting`), and the intersection for all other goals.
+    /// *eventually always* goals, and the intersection for all other goals.
     #[inline]
     pub fn joined(&self, first: Mask, second: Mask) -> Mask {
-        (first | second) & self.lasting | first & second
+        (first | second) & self.eventually_always | first & second
     }
 
     /// True if the post-stabilisation client (`NewWork`) has started, and `outputs` would affect it
-    /// in at least one `Stage`. Always false if `forget` is disabled (`blanks` is `None`).
+    /// in at least one `Stage`. Always false if `forget` is disabled (`placeholders` is `None`).
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
-        let (Some(outputs), Some((views, _))) = (outputs, &self.blanks) else {
+        let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {
             return false;
         };
-        let changes = |view: &Id| system.view_after(*view, News::Outputs(outputs)) != *view;
+        let changes = |view: &Id| system.view_after(*view, ViewUpdate::Outputs(outputs)) != *view;
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Shrinks the state space, unless `blanks` is `None`. Resets the fault counts, and replaces
-    /// the states of the application and of crashed processes with the placeholders in `blanks`.
+    /// Shrinks the state space, unless `placeholders` is `None`. Resets the fault counts, and
+    /// replaces the view and the states of crashed processes with `placeholders`.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
-        let Some((views, blanks)) = &self.blanks else {
+        let Some((views, placeholders)) = &self.placeholders else {
             return;
         };
         state[VIEW] = views[usize::from(system.stage(state))];
         Counters::update(state, |it| (it.crashes, it.partitions) = (0, 0));
-        for (process, blank) in parts_mut(state).0.iter_mut().zip(blanks) {
+        for (process, placeholder) in parts_mut(state).0.iter_mut().zip(placeholders) {
             if !system.process(*process).is_up {
-                *process = *blank;
+                *process = *placeholder;
             }
         }
     }

@@ -8,9 +8,9 @@ use foldhash::HashMap;
 use quorate_checker::End;
 use quorate_checker::synchronous::{Edge, Mask, Node, Stop, Synchronous};
 
-use super::deliveries::Trouble;
+use super::deliveries::DeliveryError;
 use super::goals::Goals;
-use super::runner::{Place, Runner};
+use super::runner::{QuiescentState, Runner};
 use crate::ids::Id;
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::subsumption::parallel::map_chunks;
@@ -26,7 +26,7 @@ const CHUNK: usize = 16;
 struct Vertex {
     /// The quiescent state, or `None` for an auxiliary vertex. If an edge's unmet liveness goals do
     /// not follow from its endpoints, an auxiliary vertex splits the edge and holds them in `due`.
-    place: Option<Place>,
+    quiescent: Option<QuiescentState>,
     due: Mask,
     /// The vertex from which the search first reached this one.
     parent: Option<Node>,
@@ -38,14 +38,14 @@ struct Vertex {
 pub enum Unfinished {
     Limit(End),
     Grows(Node),
-    At(Node, Trouble),
+    At(Node, DeliveryError),
 }
 
 #[derive(Default)]
 pub struct Graph {
     vertices: Vec<Vertex>,
     edges: Vec<Edge>,
-    places: HashMap<Place, Node>,
+    quiescent_states: HashMap<QuiescentState, Node>,
     middles: HashMap<(Node, Mask), Node>,
     unexpanded: Vec<Node>,
     /// Maps each violated invariant to the first node where it failed, either in the node's own
@@ -56,12 +56,12 @@ pub struct Graph {
 impl Graph {
     /// The number of quiescent states.
     pub fn states(&self) -> usize {
-        self.places.len()
+        self.quiescent_states.len()
     }
 
-    /// The id of the node's state, or `None` if the node only splits an edge (see `Vertex::place`).
+    /// The id of the node's state, or `None` if the node only splits an edge.
     pub fn state(&self, node: Node) -> Option<Id> {
-        self.vertices[node as usize].place.map(|it| it.state)
+        self.vertices[node as usize].quiescent.map(|it| it.state)
     }
 
     fn edges(&self, node: Node) -> &[Edge] {
@@ -71,18 +71,18 @@ impl Graph {
     /// The path by which the search first reached `node`, starting at a root of the graph.
     pub fn way_to(&self, node: Node) -> Vec<Node> {
         let back = std::iter::successors(Some(node), |it| self.vertices[*it as usize].parent);
-        let mut way: Vec<Node> = back.collect();
-        way.reverse();
-        way
+        let mut path: Vec<Node> = back.collect();
+        path.reverse();
+        path
     }
 
     /// Finds or adds the node of a quiescent state.
-    pub fn node(&mut self, place: Place, parent: Option<Node>) -> Node {
-        *self.places.entry(place).or_insert_with(|| {
+    pub fn node(&mut self, quiescent: QuiescentState, parent: Option<Node>) -> Node {
+        *self.quiescent_states.entry(quiescent).or_insert_with(|| {
             let node = self.vertices.len() as Node;
             self.vertices.push(Vertex {
-                place: Some(place),
-                due: place.due,
+                quiescent: Some(quiescent),
+                due: quiescent.due,
                 parent,
                 depth: parent.map_or(0, |it| self.vertices[it as usize].depth + 1),
                 edges: 0..0,
@@ -96,7 +96,7 @@ impl Graph {
         *self.middles.entry((to, due)).or_insert_with(|| {
             self.edges.push(Edge::plain(to, false));
             self.vertices.push(Vertex {
-                place: None,
+                quiescent: None,
                 due,
                 parent: None,
                 depth: 0,
@@ -126,13 +126,13 @@ impl Graph {
             }
             let batch = (self.unexpanded).split_off(self.unexpanded.len().saturating_sub(size));
             let exchanges = map_chunks(runners, (&batch, CHUNK), |runner, nodes| {
-                let places = nodes
+                let quiescent_states = nodes
                     .iter()
-                    .filter_map(|it| self.vertices[*it as usize].place);
-                places
-                    .map(|place| {
+                    .filter_map(|it| self.vertices[*it as usize].quiescent);
+                quiescent_states
+                    .map(|quiescent| {
                         (
-                            runner.exchanges(place, &|visits| limit(self.states(), visits)),
+                            runner.exchanges(quiescent, &|visits| limit(self.states(), visits)),
                             runner.take_violated(),
                         )
                     })
@@ -145,7 +145,7 @@ impl Graph {
                 }
                 let exchanges = match exchanges {
                     Ok(exchanges) => exchanges,
-                    Err(Trouble::Limit(end)) => return Ok(Some(Unfinished::Limit(end))),
+                    Err(DeliveryError::Limit(end)) => return Ok(Some(Unfinished::Limit(end))),
                     Err(trouble) => return Ok(Some(Unfinished::At(from, trouble))),
                 };
                 let mut edges = Vec::with_capacity(exchanges.len());

@@ -15,7 +15,7 @@
 //! The search also evaluates [`Invariants`] in the states that it visits. It adds steps to the
 //! transition cache. The reductions' soundness checks read that cache, so they must run first.
 //!
-//! If all goals read only the running processes, the search can ignore the application's history
+//! If all goals read only the running processes, the search can ignore the view
 //! and the crashed processes. An exchange then depends only on the processes that take part in it.
 //!
 //! The search begins with symmetry reduction, if possible. The reduced graph over-approximates the
@@ -45,7 +45,7 @@ mod replay;
 mod runner;
 mod turns;
 
-use deliveries::{Endless, Trouble};
+use deliveries::{DeliveryError, Endless};
 use goals::{Goals, Seen};
 use graph::{Graph, TIMEOUTS_MAX, Unfinished};
 use replay::Replay;
@@ -132,7 +132,7 @@ impl<'a> Liveness<'a> {
                 .map(|_| Runner::new(goals.clone(), is_symmetric))
                 .collect(),
             graph: Graph::default(),
-            search: SynchronousSearch::new(goals.count(), !goals.lasting),
+            search: SynchronousSearch::new(goals.count(), !goals.eventually_always),
             next: 0,
             waits: vec![None; goals.count()],
             seen: Seen::default(),
@@ -172,7 +172,7 @@ impl<'a> Liveness<'a> {
     /// True if the search may skip some interleavings of deliveries. Invariants on pairs of
     /// processes are then fully checked only when no message is in flight.
     pub fn skips_pairs(&self) -> bool {
-        self.goals.blanks.is_some()
+        self.goals.placeholders.is_some()
     }
 
     /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if
@@ -196,9 +196,9 @@ impl<'a> Liveness<'a> {
                 numbers.iter().map(of).collect_vec()
             })?;
             let mut origins = Vec::new();
-            for (number, places) in starts.into_iter().flatten() {
+            for (number, quiescent_states) in starts.into_iter().flatten() {
                 origins.extend(
-                    places
+                    quiescent_states
                         .into_iter()
                         .map(|it| (self.graph.node(it, None), number)),
                 );
@@ -239,7 +239,7 @@ impl<'a> Liveness<'a> {
         self.is_symmetric = false;
         (self.runners).fill_with(|| Runner::new(self.goals.clone(), false));
         self.graph = Graph::default();
-        self.search = SynchronousSearch::new(self.goals.count(), !self.goals.lasting);
+        self.search = SynchronousSearch::new(self.goals.count(), !self.goals.eventually_always);
     }
 
     fn collect(&mut self) {
@@ -285,7 +285,7 @@ impl<'a> Liveness<'a> {
         });
         let violations = violations.collect_vec();
         let common = unfinished.map(|unfinished| match unfinished {
-            Unfinished::At(node, Trouble::Endless(Endless { actions, cycle })) => {
+            Unfinished::At(node, DeliveryError::Endless(Endless { actions, cycle })) => {
                 let after = |count: usize| {
                     let mut replay = to(node, usize::MAX)?;
                     (actions.iter().take(count)).for_each(|action| _ = replay.take(*action));
@@ -305,7 +305,8 @@ impl<'a> Liveness<'a> {
                 format!("After stabilisation, a run has {} timeouts without a repeated state: a term or a counter may grow forever. A higher --memory follows it further.", self.timeouts_max + 1),
                 to(node, SHOWN.0).map(|replay| replay.into_run(None)),
             ),
-            Unfinished::At(_, Trouble::Asymmetric | Trouble::Limit(_)) | Unfinished::Limit(_) => {
+            Unfinished::At(_, DeliveryError::Asymmetric | DeliveryError::Limit(_))
+            | Unfinished::Limit(_) => {
                 unreachable!("the caller has handled these")
             }
         });

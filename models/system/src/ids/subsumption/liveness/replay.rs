@@ -11,15 +11,15 @@ use super::graph::Graph;
 use super::runner::{class, stabilisation, start};
 use crate::ids::model::{self, IdRun, Network, Predicate};
 use crate::ids::state::State;
-use crate::ids::subsumption::replay::way;
+use crate::ids::subsumption::replay::{run_to, shorten};
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle. The liveness graph omits the history of requests
-/// and outputs, so the full state may repeat only after several passes.
-const TURNS_MAX: usize = 8;
+/// The maximum number of times to replay a cycle. The liveness graph omits the view,
+/// so the full state may repeat only after several passes.
+const PASSES_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
-const LEAP_STATES_MAX: usize = 1 << 20;
+const SEARCH_STATES_MAX: usize = 1 << 20;
 
 /// A run under construction.
 pub struct Replay<'a> {
@@ -54,7 +54,7 @@ impl<'a> Replay<'a> {
         };
         let is_wanted =
             |state: &[Id]| start(goals, &system, state, down).is_some_and(|it| *it == *target);
-        let (initial, _, actions) = way(goals.subject, kept, number)?;
+        let (initial, _, actions) = run_to(goals.subject, kept, number)?;
         let mut replay = of(&initial, &actions);
         if !is_wanted(replay.last()) {
             let permuted = |state: &State, at| {
@@ -71,19 +71,11 @@ impl<'a> Replay<'a> {
                 replay.take(action)?;
             }
         }
-        let mut length = usize::MAX;
-        while replay.actions.len() < std::mem::replace(&mut length, replay.actions.len()) {
-            for at in (0..length).rev() {
-                let mut actions = replay.actions.clone();
-                if at < actions.len() {
-                    actions.remove(at);
-                    let shorter = of(&replay.states[0], &actions);
-                    if is_wanted(shorter.last()) {
-                        replay = shorter;
-                    }
-                }
-            }
-        }
+        replay = shorten(
+            replay,
+            |run| run.actions.clone(),
+            |run, actions| Some(of(&run.states[0], actions)).filter(|it| is_wanted(it.last())),
+        );
         for action in stabilisation(&system, replay.last(), down)? {
             replay.take(action)?;
         }
@@ -155,7 +147,7 @@ impl<'a> Replay<'a> {
     pub fn violate(&mut self, index: usize) -> Option<()> {
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
         queue.push_back((self.last().clone(), Vec::new()));
-        while seen.len() < LEAP_STATES_MAX {
+        while seen.len() < SEARCH_STATES_MAX {
             let (state, actions) = queue.pop_front()?;
             let class = model::Class {
                 state: &state,
@@ -229,12 +221,12 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Calls `turn` until the run forms a cycle. Returns the number of steps before the cycle.
-    fn repeat(&mut self, mut turn: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
+    /// Calls `pass` until the run forms a cycle. Returns the number of steps before the cycle.
+    fn repeat(&mut self, mut pass: impl FnMut(&mut Self) -> Option<()>) -> Option<usize> {
         let mut beginnings = Vec::new();
-        for _ in 0..TURNS_MAX {
+        for _ in 0..PASSES_MAX {
             beginnings.push(self.actions.len());
-            turn(self)?;
+            pass(self)?;
             if let Some(begins) = beginnings
                 .iter()
                 .find(|at| self.states[**at] == *self.last())

@@ -4,18 +4,17 @@
 use quorate::protocol::{Permute, ProcessSet};
 use quorate_checker::synchronous::{Class, Mask};
 
-use super::deliveries::{Deliveries, Limit, Trouble};
+use super::deliveries::{Deliveries, DeliveryError, Limit};
 use super::goals::{Goals, Seen};
 use super::turns::Round;
 use crate::ids::cache::Cache;
-use crate::ids::directory::Directory;
-use crate::ids::judge::all_but_network;
+use crate::ids::evaluator::all_but_network;
+use crate::ids::record_cache::RecordCache;
 use crate::ids::state::{Counters, State, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// A quiescent state.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
-pub struct Place {
+pub struct QuiescentState {
     /// The id of the interned state.
     pub state: Id,
     pub round: Round,
@@ -24,7 +23,7 @@ pub struct Place {
 
 /// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
 pub struct Exchange {
-    pub to: Place,
+    pub to: QuiescentState,
     /// The unmet liveness goals, combined over this edge's states by `Goals::joined`.
     pub due: Mask,
     pub class: Class,
@@ -34,7 +33,7 @@ pub struct Exchange {
 }
 
 pub struct Runner<'a> {
-    directory: Directory<'a>,
+    record_cache: RecordCache<'a>,
     steps: Steps<'a>,
 }
 
@@ -80,10 +79,11 @@ pub fn start(
     }
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
-    match &goals.blanks {
+    match &goals.placeholders {
         // A fast path. After `goals.forget` below, both arms give the same state.
-        Some((_, blanks)) if system.down(&state).without(down).is_empty() => {
-            (down.iter()).for_each(|id| parts_mut(&mut state).0[id.index()] = blanks[id.index()]);
+        Some((_, placeholders)) if system.down(&state).without(down).is_empty() => {
+            (down.iter())
+                .for_each(|id| parts_mut(&mut state).0[id.index()] = placeholders[id.index()]);
             Counters::update(&mut state, |it| (it.stable, it.cut) = (true, 0));
         }
         _ => {
@@ -104,8 +104,11 @@ impl<'a> Runner<'a> {
             deliveries: Deliveries::new(goals, is_symmetric),
             started: Cache::default(),
         };
-        let directory = Directory::new();
-        Self { directory, steps }
+        let record_cache = RecordCache::new();
+        Self {
+            record_cache,
+            steps,
+        }
     }
 
     pub fn seen(&self) -> Seen {
@@ -114,24 +117,28 @@ impl<'a> Runner<'a> {
 
     fn with_system<T>(&mut self, work: impl FnOnce(&mut Steps<'a>, &IdSystem<'_>) -> T) -> T {
         let system = self.steps.deliveries.goals.subject.system();
-        self.directory.update(system.tables);
-        let directory = &self.directory;
+        self.record_cache.update(system.tables);
+        let record_cache = &self.record_cache;
         work(
             &mut self.steps,
             &IdSystem {
-                directory,
+                record_cache,
                 ..system
             },
         )
     }
 
-    /// Returns the states just after the system stabilises in `tuple` (a state without messages).
+    /// Returns the states just after the system stabilises in `tuple`.
     /// Tries each tolerated set of crashed processes. May omit results of earlier calls.
-    pub fn starts(&mut self, tuple: &[Id]) -> Vec<Place> {
+    pub fn starts(&mut self, tuple: &[Id]) -> Vec<QuiescentState> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
 
-    pub fn exchanges(&mut self, from: Place, limit: Limit<'_>) -> Result<Vec<Exchange>, Trouble> {
+    pub fn exchanges(
+        &mut self,
+        from: QuiescentState,
+        limit: Limit<'_>,
+    ) -> Result<Vec<Exchange>, DeliveryError> {
         self.with_system(|steps, system| steps.exchanges(system, from, limit))
     }
 
@@ -142,12 +149,12 @@ impl<'a> Runner<'a> {
 }
 
 impl Steps<'_> {
-    fn starts(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> Vec<Place> {
+    fn starts(&mut self, system: &IdSystem<'_>, tuple: &[Id]) -> Vec<QuiescentState> {
         let mut tuple = State::from_slice(tuple);
         self.deliveries.goals.forget(system, &mut tuple);
-        let mut places = Vec::new();
+        let mut quiescent_states = Vec::new();
         if !self.is_new(system, &tuple) {
-            return places;
+            return quiescent_states;
         }
         let symmetry = (system.tables.symmetry.as_ref()).filter(|_| !self.deliveries.is_symmetric);
         let mut permuted = tuple.clone();
@@ -158,11 +165,11 @@ impl Steps<'_> {
             for &down in system.tables.settles.iter().flat_map(|it| &it.tolerated) {
                 let state = start(&self.deliveries.goals, system, &permuted, down);
                 if let Some(state) = state.filter(|it| self.is_new(system, it)) {
-                    places.push(self.place(system, &state, Round::default()).0);
+                    quiescent_states.push(self.intern(system, &state, Round::default()).0);
                 }
             }
         }
-        places
+        quiescent_states
     }
 
     fn is_new(&mut self, system: &IdSystem<'_>, state: &[Id]) -> bool {
@@ -172,7 +179,12 @@ impl Steps<'_> {
     }
 
     /// Interns a quiescent state. Also returns whether canonicalisation permuted it.
-    fn place(&mut self, system: &IdSystem<'_>, state: &[Id], mut round: Round) -> (Place, bool) {
+    fn intern(
+        &mut self,
+        system: &IdSystem<'_>,
+        state: &[Id],
+        mut round: Round,
+    ) -> (QuiescentState, bool) {
         let (mut state, mut at) = (State::from_slice(state), 0);
         if self.deliveries.is_symmetric {
             let permutations = &system.symmetry().permutations;
@@ -185,20 +197,20 @@ impl Steps<'_> {
         }
         let marks = self.deliveries.marks(system, &state);
         self.deliveries.seen.step(marks, marks);
-        let place = Place {
+        let quiescent = QuiescentState {
             state: system.tables.intern_list(&state),
             round,
             due: self.deliveries.due(marks),
         };
-        (place, at != 0)
+        (quiescent, at != 0)
     }
 
     fn exchanges(
         &mut self,
         system: &IdSystem<'_>,
-        from: Place,
+        from: QuiescentState,
         limit: Limit<'_>,
-    ) -> Result<Vec<Exchange>, Trouble> {
+    ) -> Result<Vec<Exchange>, DeliveryError> {
         let (tables, mut exchanges) = (system.tables, Vec::new());
         let (state, mut actions) = (tables.list(from.state), Vec::new());
         let marks = self.deliveries.marks(system, state);
@@ -231,7 +243,7 @@ impl Steps<'_> {
             let ends = self.deliveries.ends((system, limit), marks, action, &next);
             for (end, due) in &ends? {
                 for &round in &rounds {
-                    let (to, permutes) = self.place(system, end, round);
+                    let (to, permutes) = self.intern(system, end, round);
                     exchanges.push(Exchange {
                         to,
                         due: self.deliveries.goals.joined(from.due, *due),
@@ -243,7 +255,7 @@ impl Steps<'_> {
             }
         }
         match self.deliveries.has_seen_asymmetry {
-            true => Err(Trouble::Asymmetric),
+            true => Err(DeliveryError::Asymmetric),
             false => Ok(exchanges),
         }
     }

@@ -4,8 +4,8 @@
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};
 
-/// The records that existed at the last [`Directory::update`].
-pub struct Directory<'a> {
+/// The records that existed at the last [`RecordCache::update`].
+pub struct RecordCache<'a> {
     processes: Column<'a, ProcessRecord>,
     outboxes: Column<'a, OutboxRecord>,
     views: Column<'a, ViewRecord>,
@@ -52,10 +52,10 @@ fn newer<R>(all: &boxcar::Vec<R>, id: Id) -> &R {
     &all[id as usize]
 }
 
-/// A `Directory` that caches nothing, so every look-up reads the shared tables.
-pub static EMPTY: Directory<'static> = Directory::new();
+/// A `RecordCache` that caches nothing, so every look-up reads the shared tables.
+pub static EMPTY: RecordCache<'static> = RecordCache::new();
 
-impl<'a> Directory<'a> {
+impl<'a> RecordCache<'a> {
     pub const fn new() -> Self {
         Self {
             processes: Column::EMPTY,
@@ -77,33 +77,35 @@ impl<'a> Directory<'a> {
 impl<'a> IdSystem<'a> {
     #[inline]
     pub fn process(&self, id: Id) -> &'a ProcessRecord {
-        self.directory.processes.record(&self.tables.processes, id)
+        self.record_cache
+            .processes
+            .record(&self.tables.processes, id)
     }
 
     #[inline]
     pub fn process_hash(&self, id: Id) -> u128 {
-        (self.directory.processes).hash(&self.tables.processes, id, |record| record.hash)
+        (self.record_cache.processes).hash(&self.tables.processes, id, |record| record.hash)
     }
 
     #[inline]
     pub fn outbox(&self, id: Id) -> &'a OutboxRecord {
-        self.directory
+        self.record_cache
             .outboxes
             .record(&self.tables.outboxes.all, id)
     }
 
     #[inline]
     pub fn outbox_hash(&self, id: Id) -> u128 {
-        (self.directory.outboxes).hash(&self.tables.outboxes.all, id, |record| record.hash)
+        (self.record_cache.outboxes).hash(&self.tables.outboxes.all, id, |record| record.hash)
     }
 
     #[inline]
     pub fn view(&self, id: Id) -> &'a ViewRecord {
-        self.directory.views.record(&self.tables.views, id)
+        self.record_cache.views.record(&self.tables.views, id)
     }
 
     #[inline]
     pub fn view_hash(&self, id: Id) -> u128 {
-        (self.directory.views).hash(&self.tables.views, id, |record| record.hash)
+        (self.record_cache.views).hash(&self.tables.views, id, |record| record.hash)
     }
 }

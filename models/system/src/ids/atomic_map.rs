@@ -8,7 +8,7 @@ const VACANT: u32 = 0;
 /// The key of a slot whose value is being written.
 const BUSY: u32 = u32::MAX;
 /// The number of slots probed for a key in one table. If all are taken, probing continues in the
-/// next overflow table (`Level`).
+/// next overflow table.
 const WINDOW: usize = 4;
 /// Each overflow table is this many times as large as the previous table.
 const GROWTH: usize = 4;
@@ -18,14 +18,14 @@ const GROWTH: usize = 4;
 ///
 /// If two threads insert the same key at once, it may be stored twice. This is harmless, because a
 /// key always maps to the same value.
-pub struct Row<const WORDS: usize, const INLINE: usize> {
+pub struct AtomicMap<const WORDS: usize, const INLINE: usize> {
     slots: [Slot<WORDS>; INLINE],
-    more: OnceLock<Level<WORDS>>,
+    overflow: OnceLock<OverflowTable<WORDS>>,
 }
 
-struct Level<const WORDS: usize> {
+struct OverflowTable<const WORDS: usize> {
     slots: Box<[Slot<WORDS>]>,
-    more: Box<OnceLock<Self>>,
+    overflow: Box<OnceLock<Self>>,
 }
 
 struct Slot<const WORDS: usize> {
@@ -67,16 +67,16 @@ fn window<T>(slots: &[T], key: u32) -> impl Iterator<Item = &T> {
     (first..first + WINDOW).map(|at| &slots[at & (slots.len() - 1)])
 }
 
-impl<const WORDS: usize, const INLINE: usize> Default for Row<WORDS, INLINE> {
+impl<const WORDS: usize, const INLINE: usize> Default for AtomicMap<WORDS, INLINE> {
     fn default() -> Self {
         Self {
             slots: std::array::from_fn(|_| Slot::vacant()),
-            more: OnceLock::new(),
+            overflow: OnceLock::new(),
         }
     }
 }
 
-impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
+impl<const WORDS: usize, const INLINE: usize> AtomicMap<WORDS, INLINE> {
     /// Returns the stored value of `key`. On a miss, calls `compute` and stores the result.
     #[inline]
     pub fn recall(&self, key: u32, compute: impl FnOnce() -> [u32; WORDS]) -> [u32; WORDS] {
@@ -88,7 +88,7 @@ impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
 
     #[inline]
     fn get(&self, key: u32) -> Option<[u32; WORDS]> {
-        let (mut slots, mut more) = (&self.slots[..], &self.more);
+        let (mut slots, mut overflow) = (&self.slots[..], &self.overflow);
         loop {
             for slot in window(slots, key) {
                 match slot.key.load(Ordering::Acquire) {
@@ -97,8 +97,8 @@ impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
                     _ => {}
                 }
             }
-            let level = more.get()?;
-            (slots, more) = (&level.slots, &level.more);
+            let table = overflow.get()?;
+            (slots, overflow) = (&table.slots, &table.overflow);
         }
     }
 
@@ -111,20 +111,20 @@ impl<const WORDS: usize, const INLINE: usize> Row<WORDS, INLINE> {
     }
 
     fn insert(&self, key: u32, value: [u32; WORDS]) {
-        let (mut slots, mut more) = (&self.slots[..], &self.more);
+        let (mut slots, mut overflow) = (&self.slots[..], &self.overflow);
         while !window(slots, key).any(|slot| slot.take(key, value)) {
-            let level = more.get_or_init(|| Level {
+            let table = overflow.get_or_init(|| OverflowTable {
                 slots: (0..slots.len() * GROWTH).map(|_| Slot::vacant()).collect(),
-                more: Box::default(),
+                overflow: Box::default(),
             });
-            (slots, more) = (&level.slots, &level.more);
+            (slots, overflow) = (&table.slots, &table.overflow);
         }
     }
 
     /// All pairs, in no particular order.
     pub fn pairs(&self) -> impl Iterator<Item = (u32, [u32; WORDS])> {
-        let levels = std::iter::successors(self.more.get(), |level| level.more.get());
-        let slots = (self.slots.iter()).chain(levels.flat_map(|level| &level.slots));
+        let tables = std::iter::successors(self.overflow.get(), |table| table.overflow.get());
+        let slots = (self.slots.iter()).chain(tables.flat_map(|table| &table.slots));
         slots.filter_map(|slot| match slot.key.load(Ordering::Acquire) {
             VACANT | BUSY => None,
             key => Some((key, slot.value())),

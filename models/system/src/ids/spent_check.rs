@@ -1,4 +1,4 @@
-//! The search discards obsolete ("spent") messages. This module checks that they have no effect.
+//! Checks that spent messages, which the search discards, have no effect.
 //! `reductions::forgetting` lists the four conditions to check, and proves that they suffice.
 
 use std::collections::BTreeSet;
@@ -9,17 +9,17 @@ use quorate::protocol::ProcessId;
 
 use super::link::Handle;
 use super::tables::Tables;
-use super::{Id, IdSystem, Input, Message, Party};
+use super::{Id, IdSystem, Input, Message, RuleOperand};
 
 /// The result of `check_forgetting`. Like [`crate::Asked`], but with interned ids.
-pub struct Inquired {
+pub struct SpentCheckResult {
     pub messages: usize,
     pub parts: usize,
     pub deliveries: usize,
     pub violation: Option<Violation>,
 }
 
-/// A message wrongly discarded as obsolete, and the reason. See [`crate::Violation`].
+/// A message wrongly discarded as spent, and the reason. See [`crate::Violation`].
 pub type Violation = (Id, Fault);
 
 /// Why a message must not be discarded. Like [`crate::Fault`], but with interned ids.
@@ -44,26 +44,26 @@ pub struct Probed {
 
 impl IdSystem<'_> {
     /// Checks that discarded messages have no effect. Requires a prior exhaustive search.
-    pub fn check_forgetting(&self) -> Inquired {
+    pub fn check_forgetting(&self) -> SpentCheckResult {
         if self.tables.symmetry.is_some() {
             // Intern the permuted messages too, because the unreduced model would send them.
             for message in 0..self.tables.messages.count() as Id {
-                self.message_forms(message);
+                self.permuted_messages(message);
             }
         }
-        let mut inquiry = Inquiry::new(*self);
-        let violation = inquiry.run().err();
-        let messages = inquiry.messages.iter();
-        Inquired {
+        let mut spent_check = SpentCheck::new(*self);
+        let violation = spent_check.run().err();
+        let messages = spent_check.messages.iter();
+        SpentCheckResult {
             messages: messages.filter(|asked| asked.is_ever_spent()).count(),
-            parts: inquiry.parts.iter().map(|parts| parts.all.len()).sum(),
-            deliveries: inquiry.deliveries,
+            parts: spent_check.parts.iter().map(|parts| parts.all.len()).sum(),
+            deliveries: spent_check.deliveries,
             violation,
         }
     }
 }
 
-/// A set of process states or application states, with one bit per state.
+/// A set of process states or views, with one bit per state.
 #[derive(Clone, Eq, Hash, PartialEq)]
 struct Bits(Box<[u64]>);
 
@@ -113,7 +113,7 @@ impl Sets {
 }
 
 /// The distinct states of one process that the search has met, and the steps between them.
-struct Parts {
+struct LocalStates {
     all: Vec<Id>,
     /// Each step as `(before, after, request)`. The first two are indexes into `all`. `request` is
     /// set if a request caused the step.
@@ -134,7 +134,7 @@ impl Checked {
     }
 }
 
-/// A rule for one message. The message is obsolete if the states of its sender, its receiver and
+/// A rule for one message. The message is spent if the states of its sender, its receiver and
 /// the application are in the sets `sender`, `receiver` and `view` (indexes into `Sets`).
 #[derive(Clone, Copy)]
 struct Rule {
@@ -145,24 +145,24 @@ struct Rule {
     applies: bool,
 }
 
-struct Inquiry<'a> {
+struct SpentCheck<'a> {
     system: IdSystem<'a>,
-    parts: Vec<Parts>,
+    parts: Vec<LocalStates>,
     views: Vec<Id>,
     view_sets: Sets,
-    /// Each change of the application's state, as `(before, after)` indexes into `views`.
+    /// Each change of the view, as `(before, after)` indexes into `views`.
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches `is_answered_in_vain`, which tests whether a reply is obsolete. The key is
+    /// Caches `is_reply_spent`. The key is
     /// `(message, the message's rule, reply, mask of the rules that may match the reply)`.
-    answered_in_vain: HashMap<(usize, usize, usize, u64), bool>,
+    spent_replies: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
 
-impl<'a> Inquiry<'a> {
+impl<'a> SpentCheck<'a> {
     fn new(system: IdSystem<'a>) -> Self {
         let tables = system.tables;
         let mut by_process = vec![Vec::new(); tables.process_count];
@@ -179,7 +179,10 @@ impl<'a> Inquiry<'a> {
             steps.map(|(_, next)| (indexes[view], indexes[&next]))
         });
         Self {
-            parts: (by_process.into_iter().map(|all| Parts::new(system, all))).collect(),
+            parts: (by_process
+                .into_iter()
+                .map(|all| LocalStates::new(system, all)))
+            .collect(),
             view_steps: view_steps.collect(),
             views,
             view_sets: Sets::default(),
@@ -187,7 +190,7 @@ impl<'a> Inquiry<'a> {
             messages: Vec::new(),
             numbers: HashMap::default(),
             answers: BTreeSet::new(),
-            answered_in_vain: HashMap::default(),
+            spent_replies: HashMap::default(),
             deliveries: 0,
         }
     }
@@ -197,13 +200,15 @@ impl<'a> Inquiry<'a> {
     }
 
     fn run(&mut self) -> Result<(), Violation> {
-        let IdSystem { tables, code, .. } = self.system;
+        let IdSystem {
+            tables, callbacks, ..
+        } = self.system;
         if tables.forgetting.rules == 0 {
             return Ok(());
         }
         let mut sent: Vec<Id> = (0..tables.messages.count() as Id).collect();
-        sent.sort_unstable_by(|one, other| code.compare(*one, *other));
-        sent.extend(code.with_other_numbers(&sent));
+        sent.sort_unstable_by(|one, other| callbacks.compare(*one, *other));
+        sent.extend(callbacks.with_other_numbers(&sent));
         for message in sent {
             if !tables.message(message).is_lost {
                 self.number(message);
@@ -216,7 +221,7 @@ impl<'a> Inquiry<'a> {
             self.check_that_spent_stays_spent(new.clone())?;
             self.deliver(new)?;
         }
-        self.check_that_answers_end()
+        self.check_that_replies_end()
     }
 
     /// Returns the index of message `id` in `self.messages`, after appending it if it is new.
@@ -226,20 +231,20 @@ impl<'a> Inquiry<'a> {
         }
         let (message, forgetting) = (self.tables().message(id).message, self.tables().forgetting);
         let (from, to) = (message.from.index(), message.to.index());
-        let past = |party, parts: &[Id]| {
+        let past = |operand, parts: &[Id]| {
             let mut rules = vec![0; parts.len()];
-            self.system.code.past(id, party, parts, &mut rules);
+            self.system.callbacks.past(id, operand, parts, &mut rules);
             rules
         };
-        let receivers = past(Party::Receiver, &self.parts[to].all);
-        // Test the sender's and the application's states only if some receiver state matches.
+        let receivers = past(RuleOperand::Receiver, &self.parts[to].all);
+        // Test the sender's states and the views only if some receiver state matches.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
-            true => past(Party::Sender, &self.parts[from].all),
+            true => past(RuleOperand::Sender, &self.parts[from].all),
             false => vec![0; self.parts[from].all.len()],
         };
         let views = match (forgetting.by_view, is_possible) {
-            (true, true) => past(Party::View, &self.views),
+            (true, true) => past(RuleOperand::View, &self.views),
             (true, false) => vec![0; self.views.len()],
             (false, _) => vec![u64::MAX],
         };
@@ -288,7 +293,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Finds a step of `process` from a state in `set` to a state outside it. Considers a client
-    /// request only if it is enabled in one of the application states in `views`.
+    /// request only if it is enabled in one of `views`.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -310,7 +315,7 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// Tests each new message by delivering it to every receiver state in which it may be obsolete.
+    /// Tests each new message by delivering it to every receiver state in which it may be spent.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
@@ -327,7 +332,7 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    /// Delivers to process `at` those `messages` that may be obsolete, and checks the effects. The
+    /// Delivers to process `at` those `messages` that may be spent, and checks the effects. The
     /// process states in `group` share their volatile state, so testing `group[0]` is enough.
     fn deliver_to(
         &mut self,
@@ -339,7 +344,10 @@ impl<'a> Inquiry<'a> {
         let is_spent = |number: &usize| self.spent_at(at, group, *number).next().is_some();
         let spent: Vec<usize> = messages.iter().copied().filter(is_spent).collect();
         let ids = spent.iter().map(|number| self.messages[*number].message.id);
-        let probed = self.system.code.probe(receiver, &ids.collect::<Vec<Id>>());
+        let probed = self
+            .system
+            .callbacks
+            .probe(receiver, &ids.collect::<Vec<Id>>());
         self.deliveries += (probed.fault.as_ref()).map_or(spent.len(), |(index, _)| index + 1);
         let mut places = Vec::new();
         for (index, answer) in probed.answers {
@@ -347,7 +355,7 @@ impl<'a> Inquiry<'a> {
             self.answers.insert((number, answer_number));
             places.extend(self.spent_at(at, group, number));
             for (rule, part) in places.drain(..) {
-                if !self.is_answered_in_vain((number, rule), part, answer_number) {
+                if !self.is_reply_spent((number, rule), part, answer_number) {
                     return Err(self.violation(number, Fault::Answered { receiver, answer }));
                 }
             }
@@ -375,14 +383,9 @@ impl<'a> Inquiry<'a> {
         })
     }
 
-    /// True if the reply `answer` is obsolete in every possible state of its receiver. A process in
-    /// state `part` sent this reply to message `number`, which is obsolete under `rule`.
-    fn is_answered_in_vain(
-        &mut self,
-        (number, rule): (usize, usize),
-        part: u32,
-        answer: usize,
-    ) -> bool {
+    /// True if the reply `answer` is spent in every possible state of its receiver. A process in
+    /// state `part` sent this reply to message `number`, which is spent under `rule`.
+    fn is_reply_spent(&mut self, (number, rule): (usize, usize), part: u32, answer: usize) -> bool {
         let (from, to) = self.messages[answer].message.link();
         let asked = self.messages[number].rules[rule];
         let rules = self.messages[answer].rules.iter().enumerate();
@@ -393,23 +396,23 @@ impl<'a> Inquiry<'a> {
         });
         let by = by.fold(0, |bits, (by, _)| bits | 1_u64 << by);
         let key = (number, rule, answer, by);
-        if let Some(&known) = self.answered_in_vain.get(&key) {
+        if let Some(&known) = self.spent_replies.get(&key) {
             return known;
         }
         let parts = &self.parts[to.index()];
         let rules = self.messages[answer].rules.iter().enumerate();
         let rules = rules.filter(|(at, _)| by >> at & 1 == 1);
         let spent: Vec<&Bits> = rules.map(|(_, by)| parts.sets.get(by.receiver)).collect();
-        let is_in_vain = match to == self.messages[number].message.from {
+        let is_always_spent = match to == self.messages[number].message.from {
             true => parts.sets.get(asked.sender).is_within(&spent),
             false => Bits::new(parts.all.len(), |_| true).is_within(&spent),
         };
-        self.answered_in_vain.insert(key, is_in_vain);
-        is_in_vain
+        self.spent_replies.insert(key, is_always_spent);
+        is_always_spent
     }
 
     /// Detects a cycle of replies by repeatedly removing the messages that get no reply.
-    fn check_that_answers_end(&self) -> Result<(), Violation> {
+    fn check_that_replies_end(&self) -> Result<(), Violation> {
         let mut left = self.answers.clone();
         loop {
             let answered: BTreeSet<usize> = left.iter().map(|(message, _)| *message).collect();
@@ -426,7 +429,7 @@ impl<'a> Inquiry<'a> {
     }
 }
 
-impl Parts {
+impl LocalStates {
     fn new(system: IdSystem<'_>, all: Vec<Id>) -> Self {
         let indexes: HashMap<Id, u32> = all.iter().copied().zip(0..).collect();
         let mut steps = Vec::new();
@@ -443,7 +446,7 @@ impl Parts {
                 }
             }
             if record.takes_input {
-                let state = system.code.state_hash(process);
+                let state = system.callbacks.state_hash(process);
                 live.entry(state).or_default().push(index);
             }
         }

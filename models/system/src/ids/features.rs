@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use quorate_checker::features::{Sign, occur_together};
 
-use super::judge::action_key;
+use super::evaluator::action_key;
 use super::model::{Subject, claimed};
 use super::state::{Counters, parts};
 use super::{Action, Id};
@@ -17,7 +17,7 @@ const REORDERING: &str = "reordering";
 
 /// Whether a single run exercises all the features and faults in `signs`. Returns `None` if the
 /// search is inconclusive.
-pub fn are_shown_together(
+pub fn are_exercised_together(
     subject: &dyn Subject,
     signs: &[Sign],
     states_max: usize,
@@ -68,7 +68,7 @@ fn of_process(
         (Sign::Text(text), _) => sentences.iter().any(|sentence| sentence.contains(text)),
         (Sign::Predicate(name), _) => subject.recognises(name, state, action),
         (Sign::Named(name), Some((before, after))) => {
-            subject.system().code.exercises(name, before, after)
+            subject.system().callbacks.exercises(name, before, after)
         }
         _ => false,
     })

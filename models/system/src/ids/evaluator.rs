@@ -20,12 +20,12 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// For each predicate, the index of its property, or its index in `Judge::mark`'s `planes`.
+    /// For each predicate, the index of its property, or its index in `mark`'s `planes`.
     indexes: Vec<usize>,
     predicates: Vec<T>,
     /// The predicate inputs that are known to yield no example or counterexample.
     cache: Cache<()>,
-    /// Cached bit masks: of true predicates (`Judge::mark`) or of checked messages (`messages`).
+    /// Cached bit masks: of true predicates (`mark`) or of checked messages (`messages`).
     bits: Cache<u64>,
 }
 
@@ -84,7 +84,7 @@ fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
 
 /// Evaluates a model's properties. They are grouped by scope (the parts of a state that they read),
 /// so that each group can share a cache.
-pub struct Judge<'a> {
+pub struct PropertyEvaluator<'a> {
     subject: &'a dyn Subject,
     outlines: Vec<Outline>,
     caches: bool,
@@ -95,23 +95,26 @@ pub struct Judge<'a> {
     missing: Vec<Key>,
 }
 
-impl<'a> Judge<'a> {
-    /// Creates a judge that evaluates the first `count` properties of `subject`.
+impl<'a> PropertyEvaluator<'a> {
+    /// Creates an evaluator for the first `count` properties of `subject`.
     pub fn new(subject: &'a dyn Subject, count: usize, caches: bool) -> Self {
-        let mut judge = Self::with_scopes(subject, std::iter::empty());
-        judge.caches = caches;
+        let mut evaluator = Self::with_scopes(subject, std::iter::empty());
+        evaluator.caches = caches;
         for index in 0..count {
-            judge.add(index, judge.scope(Some(&judge.outlines[index].goal)));
+            evaluator.add(
+                index,
+                evaluator.scope(Some(&evaluator.outlines[index].goal)),
+            );
         }
-        judge
+        evaluator
     }
 
-    /// Creates a judge from `scopes`, which pairs the index of each property with its scope.
+    /// Creates an evaluator from `scopes`, which pairs the index of each property with its scope.
     pub fn with_scopes(
         subject: &'a dyn Subject,
         scopes: impl Iterator<Item = (usize, Scope)>,
     ) -> Self {
-        let mut judge = Self {
+        let mut evaluator = Self {
             subject,
             outlines: outlines(subject).collect(),
             caches: true,
@@ -120,8 +123,8 @@ impl<'a> Judge<'a> {
             planes: Vec::new(),
             missing: Vec::new(),
         };
-        scopes.for_each(|(index, scope)| judge.add(index, scope));
-        judge
+        scopes.for_each(|(index, scope)| evaluator.add(index, scope));
+        evaluator
     }
 
     fn add(&mut self, index: usize, scope: Scope) {
@@ -194,7 +197,7 @@ impl<'a> Judge<'a> {
     }
 
     /// Appends to `witnessed` each per-message property for which one of `messages` is an example
-    /// or a counterexample. `tuple` is the state without its messages.
+    /// or a counterexample.
     ///
     /// `messages` holds `(message, slot)` pairs, where `slot` is the message's index among the
     /// known messages on its link. One cache entry covers 64 slots, with one bit each.

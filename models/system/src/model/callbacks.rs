@@ -1,4 +1,4 @@
-//! Implements `Code`, which runs the protocol or the application when a result is not cached yet.
+//! Implements `Callbacks`, which runs the protocol or the application on a cache miss.
 
 use std::cmp::Ordering;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -8,25 +8,25 @@ use quorate_checker::panic_message;
 
 use super::store::{Reported, Stores};
 use super::{Application, Stage, System};
-use crate::ids::inquiry::{Fault, Probed};
 use crate::ids::interned::{content_hash, size};
 use crate::ids::model::Network;
+use crate::ids::spent_check::{Fault, Probed};
 use crate::ids::state::{VIEW, cut_set, parts};
 use crate::ids::tables::Tables;
-use crate::ids::{Action, Code, Id, Input, News, Note, Outcome, Part, Party};
+use crate::ids::{Action, Callbacks, Id, IdEvent, Input, Outcome, Part, RuleOperand, ViewUpdate};
 use crate::processes::process::Observer;
 use crate::processes::text::Notation;
 use crate::processes::{Envelope, Event, Process};
 
-impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
-    fn blank(&self, id: ProcessId) -> Id {
-        self.process_id(Process::blank(id, self.application.disk(id)))
+impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P, A> {
+    fn unstarted(&self, id: ProcessId) -> Id {
+        self.process_id(Process::unstarted(id, self.application.disk(id)))
     }
 
     fn step(&self, process: Id, input: Input) -> Outcome {
         let cause = (
             self.stores.processes.get(process),
-            self.stores.happening(input),
+            self.stores.typed_input(input),
         );
         let (after, events) =
             self.promises
@@ -44,18 +44,18 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         }
     }
 
-    fn view_after(&self, view: Id, news: News) -> Id {
+    fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
         let (before, stores) = (self.views.get(view), &self.stores);
         let refined = self.refinement.as_ref().zip(before.memo().2.as_ref());
         let (mut after, history);
         let mut stage = before.memo().3;
-        match news {
-            News::Submitted(id) => {
+        match update {
+            ViewUpdate::Submitted(id) => {
                 let (process, request) = (stores.requests.owner(id), stores.requests.get(id));
                 after = self.application.submitted(&before, process, &request);
                 history = refined.map(|(it, history)| it.after(history, Some(&request), &[]));
             }
-            News::Outputs(id) => {
+            ViewUpdate::Outputs(id) => {
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
@@ -156,7 +156,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         }
     }
 
-    fn past(&self, message: Id, party: Party, parts: &[Id], rules: &mut [u64]) {
+    fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]) {
         let (application, envelope) = (
             &self.application,
             self.stores.network.envelopes.get(message),
@@ -164,14 +164,14 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Code for System<P, A> {
         let process = |part| self.stores.processes.get(part);
         for (at, &part) in parts.iter().enumerate() {
             for rule in 0..self.tables.forgetting.rules {
-                let is_past = match party {
-                    Party::Sender => {
+                let is_past = match operand {
+                    RuleOperand::Sender => {
                         application.is_past_for_sender(rule, &envelope, process(part).knowledge())
                     }
-                    Party::Receiver => {
+                    RuleOperand::Receiver => {
                         application.is_past_for_receiver(rule, &envelope, process(part).knowledge())
                     }
-                    Party::View => {
+                    RuleOperand::View => {
                         application.is_past_for_view(rule, &envelope, &self.views.get(part))
                     }
                 };
@@ -224,7 +224,7 @@ impl<P: Protocol + 'static> Stores<P> {
     ) -> (Process<P>, Vec<Event<P>>) {
         let process = self.processes.get(process);
         process.after(
-            self.happening(input),
+            self.typed_input(input),
             protocol,
             &tables.environment,
             observer,
@@ -254,13 +254,13 @@ impl<P: Protocol + 'static> Stores<P> {
         )
     }
 
-    /// Expands `notes`, the compact record of a step, into events. This runs the protocol again,
+    /// Expands `id_events` into typed events. This runs the protocol again,
     /// because the tables cache only the result of a step.
-    pub(crate) fn events(&self, system: (&P, &Tables), notes: Vec<Note>) -> Vec<Event<P>> {
+    pub(crate) fn events(&self, system: (&P, &Tables), id_events: Vec<IdEvent>) -> Vec<Event<P>> {
         let mut events = Vec::new();
-        for note in notes {
-            match note {
-                Note::Step(process, input, accepted) => {
+        for id_event in id_events {
+            match id_event {
+                IdEvent::Step(process, input, accepted) => {
                     let mut accepted = accepted.into_iter();
                     for mut event in self.step(system, process, input, None).1 {
                         if let Event::Sent(_, went_out) = &mut event {
@@ -269,13 +269,13 @@ impl<P: Protocol + 'static> Stores<P> {
                         events.push(event);
                     }
                 }
-                Note::PushedOut(message) => {
+                IdEvent::PushedOut(message) => {
                     let envelope = self.network.envelopes.get(message);
                     events.push(Event::PushedOut(Envelope::clone(&envelope)));
                 }
-                Note::Partitioned(cut) => events.push(Event::Partitioned(cut_set(cut))),
-                Note::Healed => events.push(Event::Healed),
-                Note::Stabilised => events.push(Event::Stabilised),
+                IdEvent::Partitioned(cut) => events.push(Event::Partitioned(cut_set(cut))),
+                IdEvent::Healed => events.push(Event::Healed),
+                IdEvent::Stabilised => events.push(Event::Stabilised),
             }
         }
         events
