@@ -4,7 +4,6 @@
 //! searches in one process would therefore run out of memory.
 
 use std::process::{Command, Stdio};
-use std::sync::atomic::Ordering;
 
 use serde::Deserialize;
 
@@ -54,10 +53,7 @@ impl Finished {
 /// exactly one report.
 pub fn run(arguments: &[&str], settings: &Settings<'_>) -> Option<Finished> {
     let options = &settings.options;
-    if options
-        .interrupt
-        .is_some_and(|flag| flag.load(Ordering::Relaxed))
-    {
+    if options.is_interrupted() {
         return None;
     }
     // Limit each child to its share of memory, because concurrent children count against the same

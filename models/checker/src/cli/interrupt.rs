@@ -3,11 +3,12 @@
 //! This module is public for `quorate-actors`, and may change in any release.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use super::layout::{count, counted};
 use crate::reports::report::Outcome;
+use crate::search::distinct::lock;
 
 /// After Ctrl-C, the program has this long to print its report before it is terminated. A large
 /// search may miss this deadline while it indexes or frees its states.
@@ -34,7 +35,7 @@ fn tally() -> MutexGuard<'static, Tally> {
         failed: 0,
         progress: String::new(),
     });
-    TALLY.lock().unwrap_or_else(PoisonError::into_inner)
+    lock(&TALLY)
 }
 
 pub fn is_set() -> bool {

@@ -1,12 +1,13 @@
 //! Announces each violation on standard error without waiting for the search to end.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use super::progress::print_between;
 use super::verdict::Shown;
 use crate::families::entry::Entry;
 use crate::properties::Progress;
+use crate::search::distinct::lock;
 
 /// An expected violation is announced only if the search takes at least this long.
 const LONG: Duration = Duration::from_secs(1);
@@ -32,7 +33,7 @@ impl<'a> Violations<'a> {
     }
 
     pub fn on_violation(&self, property: &'static str, is_expected_to_hold: bool) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = lock(&self.known);
         if known.iter().all(|(name, _)| *name != property) {
             known.push((property, self.is_alone && !is_expected_to_hold));
             if is_expected_to_hold {
@@ -42,7 +43,7 @@ impl<'a> Violations<'a> {
     }
 
     pub fn on_progress(&self, progress: &Progress) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = lock(&self.known);
         for (property, is_due) in known.iter_mut().filter(|_| progress.elapsed >= LONG) {
             if std::mem::take(is_due) {
                 self.print(property, Shown::ViolatedAsExpected);

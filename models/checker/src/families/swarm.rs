@@ -164,23 +164,10 @@ struct Swarm<'a> {
 
 impl Swarm<'_> {
     fn limit(&self) -> Option<End> {
-        let options = &self.settings.options;
-        match () {
-            () if options
-                .interrupt
-                .is_some_and(|flag| flag.load(Ordering::Relaxed)) =>
-            {
-                Some(End::Interrupted)
-            }
-            () if options
-                .time_max
-                .is_some_and(|time| self.start.elapsed() >= time) =>
-            {
-                Some(End::Time)
-            }
-            () if self.memory.is_exceeded(0) => Some(End::Memory),
-            () => None,
-        }
+        self.settings
+            .options
+            .interrupt_or_timeout(self.start)
+            .or_else(|| self.memory.is_exceeded(0).then_some(End::Memory))
     }
 
     fn work(&self) -> Result<Vec<(u64, CheckReport)>, UsageError> {

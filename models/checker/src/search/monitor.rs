@@ -76,14 +76,8 @@ impl<'a> Monitor<'a> {
     /// Returns the reason to stop, if the search was interrupted or has exceeded a limit. `states`
     /// and `bytes` give the current size of the search.
     pub fn limit(&self, states: usize, bytes: usize) -> Option<End> {
-        let options = &self.settings.options;
-        if options
-            .interrupt
-            .is_some_and(|flag| flag.load(Ordering::Relaxed))
-        {
-            Some(End::Interrupted)
-        } else if options.time_max.is_some_and(|time| self.elapsed() >= time) {
-            Some(End::Time)
+        if let Some(end) = self.settings.options.interrupt_or_timeout(self.start) {
+            Some(end)
         } else if states > self.settings.states_max {
             if let Some(flag) = self.settings.exceeds_states_max {
                 flag.store(true, Ordering::Relaxed);

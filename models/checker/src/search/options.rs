@@ -1,10 +1,10 @@
 //! Defines the search options that are part of the released API.
 
 use std::fmt::{self, Debug};
-use std::sync::atomic::AtomicBool;
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
-use crate::properties::Progress;
+use crate::properties::{End, Progress};
 
 /// The threads, limits and progress reports of a search.
 #[derive(Clone)]
@@ -28,6 +28,21 @@ pub struct Options<'a> {
     pub walks: Option<Walks>,
     /// Called periodically, on any thread.
     pub progress: Option<&'a (dyn Fn(&Progress) + Sync)>,
+}
+
+impl Options<'_> {
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.interrupt
+            .is_some_and(|flag| flag.load(Ordering::Relaxed))
+    }
+
+    pub(crate) fn interrupt_or_timeout(&self, start: Instant) -> Option<End> {
+        if self.is_interrupted() {
+            return Some(End::Interrupted);
+        }
+        let is_late = self.time_max.is_some_and(|time| start.elapsed() >= time);
+        is_late.then_some(End::Time)
+    }
 }
 
 impl Default for Options<'_> {

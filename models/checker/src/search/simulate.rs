@@ -16,8 +16,8 @@ use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash};
 use std::mem::{Discriminant, discriminant};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU8, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use derive_where::derive_where;
@@ -25,6 +25,7 @@ use fastrand::Rng;
 use foldhash::quality::FixedState;
 use stateright::Model;
 
+use super::distinct::lock;
 use super::explore::panic_message;
 use super::memory_limit::MemoryLimit;
 use super::monitor::REPORT_EVERY;
@@ -210,10 +211,6 @@ struct Simulation<'a, M: Model> {
     start: Instant,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().expect("nobody panics holding it")
-}
-
 impl<M> Simulation<'_, M>
 where
     M: Model + Sync,
@@ -251,22 +248,10 @@ where
         }
     }
 
-    fn is_interrupted(&self) -> bool {
-        let interrupt = self.options.interrupt;
-        interrupt.is_some_and(|flag| flag.load(Ordering::Relaxed))
-    }
-
     fn limit(&self) -> Option<End> {
-        let options = self.options;
-        let is_late = options
-            .time_max
-            .is_some_and(|time| self.start.elapsed() >= time);
-        match () {
-            () if self.is_interrupted() => Some(End::Interrupted),
-            () if is_late => Some(End::Time),
-            () if self.memory.is_exceeded(0) => Some(End::Memory),
-            () => None,
-        }
+        self.options
+            .interrupt_or_timeout(self.start)
+            .or_else(|| self.memory.is_exceeded(0).then_some(End::Memory))
     }
 
     /// Takes one random walk, and records it in `walk`. Returns the resource limit it hit, if any.
@@ -479,7 +464,7 @@ where
         while part > 0 {
             let (mut at, mut is_smaller) = (0, false);
             while at < walk.actions.len() {
-                if begin.elapsed() > SMALLER_WITHIN || self.is_interrupted() {
+                if begin.elapsed() > SMALLER_WITHIN || self.options.is_interrupted() {
                     return;
                 }
                 let rest = (at + part).min(walk.actions.len());

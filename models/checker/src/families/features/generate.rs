@@ -13,9 +13,9 @@ use std::sync::Mutex;
 use itertools::Itertools;
 
 use super::array::Row;
-use super::generated::{TOGETHER_STATES_MAX, is_liveness};
+use super::generated::TOGETHER_STATES_MAX;
 use super::{Array, Combination, Generated, Matrix};
-use crate::reports::report::{Engine, Outcome};
+use crate::reports::report::{Engine, Outcome, is_liveness};
 use crate::search::Settings;
 
 /// The state limit of the search for a run that uses all of an instance's features. The limit is

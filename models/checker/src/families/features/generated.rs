@@ -9,7 +9,7 @@ use crate::families::entry::Entry;
 use crate::families::request::Report;
 use crate::reports::exhibit::ShownClaim;
 use crate::reports::listed::{InstanceSummary, Named, UsageError};
-use crate::reports::report::{Engine, Outcome, PropertyReport};
+use crate::reports::report::{Engine, Outcome, PropertyReport, is_liveness};
 use crate::search::Settings;
 use crate::search::together::Sign;
 
@@ -192,17 +192,6 @@ impl Generated {
         }
         report
     }
-}
-
-pub(super) fn is_liveness(kind: &str) -> bool {
-    ![
-        "always",
-        "every step",
-        "sometimes",
-        "some step",
-        "reduction",
-    ]
-    .contains(&kind)
 }
 
 /// Parses a model's feature declaration and its list of generated instances.

@@ -17,6 +17,8 @@ use crate::search::synchronous::Mask;
 
 /// With more messages than this in flight, the search assumes that their number grows forever.
 pub const IN_FLIGHT_MAX: usize = 256;
+/// A report shows this many steps of an endless sequence that has no cycle.
+pub const SHOWN_STEPS: usize = 40;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 

@@ -2,7 +2,7 @@
 //! The semantics match [`PartialSynchrony`](crate::PartialSynchrony), without a history variable.
 
 use super::Context;
-use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, Words};
+use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, SHOWN_STEPS, Words};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Event, Input};
@@ -10,9 +10,6 @@ use crate::search::actors::verdicts::findings::{
     Finding, GROWS, Method, Origin, Stabilised, Within,
 };
 use crate::search::synchronous::{Edge, Mask, Node, Stop, Synchronous, SynchronousSearch, Trace};
-
-/// If a reported run has no cycle, it is truncated this many steps after stabilisation.
-const SHOWN_STEPS: usize = 40;
 
 pub struct Turns {
     /// Each state is a list of ids: its `Configuration`, the set of timers that have already had

@@ -3,13 +3,12 @@
 use super::exchanges::Unfinished;
 use super::graph::{Edge, Walker};
 use super::schedule::{self, Segment};
+use crate::search::actors::stable::configurations::SHOWN_STEPS;
 use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::synchronous::{Mask, Node};
 
-/// A report truncates a run that keeps reaching new states. It shows `SHOWN_SEGMENTS` timeouts, or
-/// `SHOWN_STEPS` steps of an endless chain of deliveries.
+/// A report truncates a run that keeps reaching new states after this many timeouts.
 const SHOWN_SEGMENTS: usize = 12;
-const SHOWN_STEPS: usize = 40;
 
 /// `Walker::grown` measures state sizes only after a path has this many new states. The limits are
 /// for `[liveness, safety]`. The second is lower, because the model's history may keep growing.
