@@ -8,6 +8,7 @@ use itertools::{Itertools, iproduct};
 use quorate_actors::mutants::Code;
 use quorate_actors::{multi_paxos, raft};
 use quorate_checker::check::AnyModel;
+use quorate_checker::cli::liveness_line;
 use quorate_checker::report::Engine;
 use quorate_checker::request::Report;
 use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
@@ -257,6 +258,10 @@ fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
             .partial_synchrony()
             .rounds(|own| (*own).into(), |_| ())
     });
+    assert_eq!(
+        liveness_line([&report]),
+        "Liveness was not checked, because the fallback from --rounds checks only safety."
+    );
     assert_contains(&report.rounds.unwrap(), &["not used", "boundary"]);
 }
 

@@ -5,6 +5,7 @@ use super::plan::{Plan, Planned};
 use crate::families::assumptions::for_liveness;
 use crate::families::request::Report;
 use crate::reports::report::Engine;
+use crate::search::actors::ROUNDS_NOT_USED;
 
 /// Returns a sentence such as "Liveness was checked in 2 of 3 instances."
 pub fn counted_line(decided: usize, instances: usize) -> String {
@@ -31,6 +32,13 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
         "Liveness is undecided."
     } else if any(|report| report.engine != Engine::Quorate) {
         "Liveness was not checked by this engine, and neither were steps or reductions."
+    } else if any(|report| {
+        report
+            .rounds
+            .iter()
+            .any(|it| it.starts_with(ROUNDS_NOT_USED))
+    }) {
+        "Liveness was not checked, because the fallback from --rounds checks only safety."
     } else if any(|report| report.rounds.is_some()) {
         "Liveness was not checked, because the search by rounds skips it."
     } else if any(|report| !report.unchecked.is_empty()) {

@@ -35,6 +35,9 @@ pub fn blank<M: stateright::Model>() -> Exploration<M> {
     }
 }
 
+/// The prefix of [`Facts::rounds`] if the search fell back to subsumption.
+pub const ROUNDS_NOT_USED: &str = "not used";
+
 /// Search results that supplement an [`Exploration`].
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
