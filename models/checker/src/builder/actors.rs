@@ -156,7 +156,7 @@ where
     /// The search evaluates those predicates with and without the messages in flight, and compares
     /// the results. This test can miss a read, so the report also states the assumption.
     pub fn ignore_network(mut self) -> Self {
-        self.check.scopes.is_declared = true;
+        self.check.scopes.has_ignore_network = true;
         self.check.reduce = Some(explore_actor_tuples);
         self
     }
@@ -388,7 +388,7 @@ where
         mut self,
         is_spent: impl Fn(&A::State, &A::Msg) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.model_mut().spent.push(Arc::new(is_spent));
+        self.model_mut().obsolete.push(Arc::new(is_spent));
         self
     }
 

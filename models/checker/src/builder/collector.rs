@@ -239,7 +239,7 @@ impl<'a> Collector<'a> {
                     .run(self.sampler, &self.targets, &self.monitor)
                 };
                 catch_unwind(AssertUnwindSafe(run))
-                    .map(|(wait, course)| (wait, course.shown, course.has_relapsed))
+                    .map(|(wait, course)| (wait, course.witnessed, course.has_relapsed))
             });
             let mut found = Vec::new();
             for (&seed, result) in batch.iter().zip(results) {

@@ -262,7 +262,7 @@ impl<M: Checkable> Check<M> {
         {
             subsumed.holds = Some(true);
         }
-        if self.scopes.is_declared {
+        if self.scopes.has_ignore_network {
             let subsumed = report
                 .properties
                 .last()

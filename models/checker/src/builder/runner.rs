@@ -207,7 +207,7 @@ impl<M: Checkable> Check<M> {
             ),
             _ => reduce(&self.model, parts, &self.scopes, (settings, early)),
         };
-        let is_wanted = self.scopes.is_declared || !self.scopes.typed.is_empty();
+        let is_wanted = self.scopes.has_ignore_network || !self.scopes.typed.is_empty();
         let settings = Settings {
             explains_search: settings.explains_search || is_wanted,
             ..settings.clone()

@@ -183,7 +183,7 @@ pub trait Family: Sync {
 }
 
 /// An instance, and its parameters after flags have overridden them.
-struct Chosen<P> {
+struct ChosenInstance<P> {
     instance: Instance<P>,
     parameters: P,
     generated: Option<Generated>,
@@ -194,7 +194,7 @@ fn choose<F: Family>(
     family: &F,
     name: &str,
     flags: &ArgMatches,
-) -> Result<Chosen<F::Parameters>, UsageError> {
+) -> Result<ChosenInstance<F::Parameters>, UsageError> {
     let chosen = choose_unvalidated(family, name, flags)?;
     F::validate(&chosen.parameters).map_err(UsageError)?;
     Ok(chosen)
@@ -206,7 +206,7 @@ fn choose_for_user<F: Family>(
     family: &F,
     name: &str,
     flags: &ArgMatches,
-) -> Result<Chosen<F::Parameters>, UsageError> {
+) -> Result<ChosenInstance<F::Parameters>, UsageError> {
     let chosen = choose_unvalidated(family, name, flags)?;
     let instance = (chosen.instance.name, json(&chosen.parameters));
     F::validate(&chosen.parameters).map_err(|why| conflict(family, instance, flags, why))?;
@@ -217,7 +217,7 @@ fn choose_unvalidated<F: Family>(
     family: &F,
     name: &str,
     flags: &ArgMatches,
-) -> Result<Chosen<F::Parameters>, UsageError> {
+) -> Result<ChosenInstance<F::Parameters>, UsageError> {
     let (instance, generated) = match instance(F::NAME, name, F::instances()) {
         Ok(written) => (written, None),
         Err(unknown) => {
@@ -226,14 +226,14 @@ fn choose_unvalidated<F: Family>(
         }
     };
     let parameters = with_flags(instance.parameters.clone(), flags)?;
-    Ok(Chosen {
+    Ok(ChosenInstance {
         instance,
         parameters,
         generated,
     })
 }
 
-impl<P: Serialize> Chosen<P> {
+impl<P: Serialize> ChosenInstance<P> {
     fn is_changed(&self) -> bool {
         json(&self.parameters) != json(&self.instance.parameters)
     }
@@ -241,7 +241,11 @@ impl<P: Serialize> Chosen<P> {
 
 /// Selects the search algorithm: the user's choice, or else the one declared for the instance. With
 /// neither, an unmodified instance gets the full search, to reproduce its recorded state count.
-fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Search) -> Search {
+fn search_of<F: Family>(
+    family: &F,
+    chosen: &ChosenInstance<F::Parameters>,
+    wanted: Search,
+) -> Search {
     let (declaration, name) = (Declaration::of(family), chosen.instance.name);
     let declared = declaration.searches.iter().find(|it| it.0 == name);
     let is_generated = |_: &Search| F::instances().iter().all(|it| it.name != name);
@@ -261,7 +265,7 @@ fn search_of<F: Family>(family: &F, chosen: &Chosen<F::Parameters>, wanted: Sear
 /// subsumption search can check liveness even with symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
-    chosen: &mut Chosen<F::Parameters>,
+    chosen: &mut ChosenInstance<F::Parameters>,
     flags: &ArgMatches,
     settings: &Settings<'_>,
 ) {
@@ -491,7 +495,7 @@ impl<F: Family> Entry for F {
         if let Some(fixed) = fixed_named(self, name, flags)? {
             return fixed.open(mutant.is_some());
         }
-        let Chosen {
+        let ChosenInstance {
             instance,
             parameters,
             ..

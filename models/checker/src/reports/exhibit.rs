@@ -17,7 +17,7 @@ use crate::properties::{
     Answer, Checkable, Claimed, End, Exploration, Fairness, Property, Run, class_of,
 };
 use crate::search::erased::{
-    ErasedAction, ErasedModel, ErasedState, erased_claim, erased_fairness, revealed_run,
+    ErasedAction, ErasedModel, ErasedState, erased_fairness, erased_property, revealed_run,
 };
 use crate::search::model_stepper::explore_model;
 use crate::search::{Options, Settings};
@@ -297,7 +297,7 @@ impl Exhibit {
         Self {
             claimed: Claimed {
                 model: ErasedModel::new(Arc::clone(&model)),
-                properties: properties.iter().map(erased_claim).collect(),
+                properties: properties.iter().map(erased_property).collect(),
                 fairness: fairness.iter().map(erased_fairness).collect(),
             },
             typed: Arc::new(TypedModel {

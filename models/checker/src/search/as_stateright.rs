@@ -20,7 +20,7 @@ const TO_THE_END: &str = "every state is visited";
 /// detects a violation of `eventually` only in a terminal state.
 pub struct AsStateright<M: Model> {
     model: M,
-    claims: Vec<Property<M>>,
+    state_properties: Vec<Property<M>>,
     purpose: Purpose,
     /// Set this flag to end a search. The model then reports no actions in any state.
     pub(super) is_stopped: Arc<AtomicBool>,
@@ -61,21 +61,21 @@ impl<M: Model> AsStateright<M> {
     }
 
     fn new(model: M, properties: &[Property<M>], purpose: Purpose) -> Self {
-        let is_of_states = |claim: &&Property<M>| {
+        let is_of_states = |property: &&Property<M>| {
             matches!(
-                claim.condition,
+                property.condition,
                 Condition::Always(_) | Condition::Sometimes(_)
             )
         };
-        let claims: Vec<_> = properties.iter().filter(is_of_states).cloned().collect();
+        let state_properties: Vec<_> = properties.iter().filter(is_of_states).cloned().collect();
         assert!(
-            claims.len() <= PROPERTIES_MAX,
+            state_properties.len() <= PROPERTIES_MAX,
             "the model has {} state properties, but Stateright's search takes at most {PROPERTIES_MAX}",
-            claims.len(),
+            state_properties.len(),
         );
         Self {
             model,
-            claims,
+            state_properties,
             purpose,
             is_stopped: Arc::default(),
             excluded: AtomicUsize::new(0),
@@ -83,7 +83,7 @@ impl<M: Model> AsStateright<M> {
     }
 
     fn holds<const NUMBER: usize>(&self, state: &M::State) -> bool {
-        match &self.claims[NUMBER].condition {
+        match &self.state_properties[NUMBER].condition {
             Condition::Always(is_true) | Condition::Sometimes(is_true) => {
                 is_true(&self.model, state)
             }
@@ -100,7 +100,7 @@ impl<M: Model> AsStateright<M> {
 impl<M: Model> Debug for AsStateright<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("AsStateright")
-            .field("claims", &self.claims)
+            .field("claims", &self.state_properties)
             .finish_non_exhaustive()
     }
 }
@@ -156,14 +156,14 @@ where
     }
 
     fn properties(&self) -> Vec<TheirProperty<Self>> {
-        let claims = self.claims.iter().zip(Self::HOLDS);
-        let claims = claims.map(|(claim, holds)| match claim.condition {
-            Condition::Sometimes(_) => TheirProperty::sometimes(claim.name, holds),
-            _ => TheirProperty::always(claim.name, holds),
+        let state_properties = self.state_properties.iter().zip(Self::HOLDS);
+        let state_properties = state_properties.map(|(property, holds)| match property.condition {
+            Condition::Sometimes(_) => TheirProperty::sometimes(property.name, holds),
+            _ => TheirProperty::always(property.name, holds),
         });
         let to_the_end = (self.purpose == Purpose::Search)
             .then(|| TheirProperty::always(TO_THE_END, |_: &Self, _: &M::State| true));
-        claims.chain(to_the_end).collect()
+        state_properties.chain(to_the_end).collect()
     }
 
     fn within_boundary(&self, state: &M::State) -> bool {

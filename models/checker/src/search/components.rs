@@ -36,7 +36,7 @@ pub fn fair_states(
         is_empty: true,
         bytes_peak: 0,
     };
-    let mut judge = Judge::new(graph, strengths);
+    let mut check = FairnessCheck::new(graph, strengths);
     let mut search = Search::new(graph);
     // A component may enable a strongly fair action but never take it. The states that enable the
     // action are then removed, and the rest of the component is queued here for another search.
@@ -45,12 +45,12 @@ pub fn fair_states(
         if must.is_some_and(|must| !component.members().any(|state| must.contains(state))) {
             return;
         }
-        match judge.judge(component) {
+        match check.check(component) {
             Fair::Yes => {
                 found.is_empty = false;
                 for state in component.members() {
                     found.all.insert(state);
-                    if must.is_none_or(|must| must.contains(state)) && judge.is_dead_end(state) {
+                    if must.is_none_or(|must| must.contains(state)) && check.is_dead_end(state) {
                         found.dead_ends.insert(state);
                     }
                 }
@@ -255,7 +255,7 @@ enum Fair {
 }
 
 /// Decides whether components are fair. The counters are indexed by fairness class.
-struct Judge<'a> {
+struct FairnessCheck<'a> {
     graph: &'a Graph,
     strengths: &'a [Strength],
     /// For each fairness class, the number of the component's states in which it is enabled.
@@ -268,7 +268,7 @@ struct Judge<'a> {
     met: Vec<Class>,
 }
 
-impl<'a> Judge<'a> {
+impl<'a> FairnessCheck<'a> {
     fn new(graph: &'a Graph, strengths: &'a [Strength]) -> Self {
         let classes = strengths.len();
         Self {
@@ -285,7 +285,7 @@ impl<'a> Judge<'a> {
         self.graph.steps_of(state).all(|step| step.class == UNFAIR)
     }
 
-    fn judge(&mut self, component: &Component<'_>) -> Fair {
+    fn check(&mut self, component: &Component<'_>) -> Fair {
         for class in self.met.drain(..) {
             self.enabled[class as usize] = 0;
             self.seen_in[class as usize] = 0;

@@ -196,7 +196,7 @@ impl ErasedModel {
     }
 }
 
-pub(crate) fn erased_claim<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
+pub(crate) fn erased_property<M: Checkable>(property: &Property<M>) -> Property<ErasedModel> {
     let condition = match &property.condition {
         Condition::Always(holds) => Condition::Always(on_state(holds)),
         Condition::Sometimes(holds) => Condition::Sometimes(on_state(holds)),
@@ -264,7 +264,7 @@ pub(crate) fn check_erased<M: Checkable>(
         let condition = &property.condition;
         matches!(condition, Condition::Always(_) | Condition::Sometimes(_))
     });
-    let erased: Vec<_> = of_states.map(erased_claim).collect();
+    let erased: Vec<_> = of_states.map(erased_property).collect();
     let found = check_with_stateright(model, &erased, search, &settings.options);
     let is_decided = found.exhausted()
         || matches!(found.end, End::Boundary(_)) && settings.decides_within_boundary;

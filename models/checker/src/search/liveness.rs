@@ -37,7 +37,7 @@ pub struct Space<'a> {
 }
 
 /// A liveness property. Each predicate is given as the set of expanded states that satisfy it.
-pub struct Claim<'a> {
+pub struct LivenessProperty<'a> {
     pub kind: Kind<'a>,
     /// The states that meet the goal.
     pub goal: &'a BitSet,
@@ -70,16 +70,17 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No violation was found, but `Claim::bound` or `Model::within_boundary` cuts some runs short.
-    /// The field is a shortest path to a `Claim::bound` state, if such a state cuts a run short.
+    /// No violation was found, but `LivenessProperty::bound` or `Model::within_boundary` cuts some
+    /// runs short. The field is a shortest path to a `LivenessProperty::bound` state, if such a
+    /// state cuts a run short.
     Bound(Option<Vec<Number>>),
 }
 
 impl Space<'_> {
     /// Decides a property. Also returns the peak memory use in bytes.
-    pub fn decide(&self, claim: &Claim<'_>) -> (Finding, usize) {
+    pub fn decide(&self, property: &LivenessProperty<'_>) -> (Finding, usize) {
         let strengths: Vec<Strength> = self.classes.iter().map(|(strength, _)| *strength).collect();
-        let mut region = self.region(claim);
+        let mut region = self.region(property);
         let is_vacuous = region.iter().next().is_none();
         let leaves = |state| {
             self.graph
@@ -88,14 +89,14 @@ impl Space<'_> {
         };
         let meets_boundary = self.has_boundary && region.iter().any(leaves);
         let mut meets_bound = false;
-        for state in claim.bound.into_iter().flat_map(BitSet::iter) {
+        for state in property.bound.into_iter().flat_map(BitSet::iter) {
             meets_bound |= region.contains(state);
             region.remove(state);
         }
-        let without_goal = match claim.kind {
+        let without_goal = match property.kind {
             Kind::EventuallyAlways => {
                 let mut states = region.clone();
-                claim.goal.iter().for_each(|state| states.remove(state));
+                property.goal.iter().for_each(|state| states.remove(state));
                 Some(states)
             }
             Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften => None,
@@ -105,15 +106,17 @@ impl Space<'_> {
         if fair.is_empty {
             let finding = match (meets_bound || meets_boundary, is_vacuous) {
                 (true, _) => {
-                    let bound = claim.bound.filter(|_| meets_bound);
-                    Finding::Bound(bound.and_then(|bound| self.way_to(claim, bound, usize::MAX)))
+                    let bound = property.bound.filter(|_| meets_bound);
+                    Finding::Bound(
+                        bound.and_then(|bound| self.path_to(property, bound, usize::MAX)),
+                    )
                 }
                 (false, true) => Finding::Vacuous,
                 (false, false) => Finding::Holds,
             };
             return (finding, bytes);
         }
-        let stem = self.way_to(claim, &fair.all, usize::MAX);
+        let stem = self.path_to(property, &fair.all, usize::MAX);
         let stem = stem.expect("a fair component that was found is reached");
         let entry = *stem.last().expect("a way has a state");
         let members = component_of(self.graph, &fair.all, entry);
@@ -123,7 +126,7 @@ impl Space<'_> {
         let length = stem.len() + cycle.len();
         let dead_end = match cycle.is_empty() {
             true => None,
-            false => self.way_to(claim, &fair.dead_ends, length),
+            false => self.path_to(property, &fair.dead_ends, length),
         };
         let lasso = match dead_end {
             Some(stem) => Lasso {
@@ -132,23 +135,23 @@ impl Space<'_> {
             },
             None => Lasso { stem, cycle },
         };
-        // `way_to` allocates a table as large as `parents`, which may exceed the earlier peak.
+        // `path_to` allocates a table as large as `parents`, which may exceed the earlier peak.
         (Finding::Fails(lasso), bytes.max(self.parents.bytes()))
     }
 
-    fn is_root(&self, claim: &Claim<'_>, state: Number) -> bool {
-        self.is_allowed(claim, state)
-            && match claim.kind {
+    fn is_root(&self, property: &LivenessProperty<'_>, state: Number) -> bool {
+        self.is_allowed(property, state)
+            && match property.kind {
                 Kind::Eventually => (state as usize) < self.levels.get(1).copied().unwrap_or(0),
                 Kind::LeadsTo(trigger) => trigger.contains(state),
                 Kind::InfinitelyOften | Kind::EventuallyAlways => true,
             }
     }
 
-    fn is_allowed(&self, claim: &Claim<'_>, state: Number) -> bool {
-        let is_allowed = match claim.kind {
+    fn is_allowed(&self, property: &LivenessProperty<'_>, state: Number) -> bool {
+        let is_allowed = match property.kind {
             Kind::Eventually | Kind::LeadsTo(_) | Kind::InfinitelyOften => {
-                !claim.goal.contains(state)
+                !property.goal.contains(state)
             }
             Kind::EventuallyAlways => true,
         };
@@ -156,20 +159,23 @@ impl Space<'_> {
     }
 
     /// Returns the states reachable from an `is_root` state through `is_allowed` states only.
-    fn region(&self, claim: &Claim<'_>) -> BitSet {
+    fn region(&self, property: &LivenessProperty<'_>) -> BitSet {
         let states = self.graph.states();
         let mut region = BitSet::new(states);
         let mut open = Vec::new();
         let mut add_root = |state: Number| {
-            if self.is_root(claim, state) {
+            if self.is_root(property, state) {
                 region.insert(state);
             }
         };
-        match claim.kind {
+        match property.kind {
             Kind::LeadsTo(trigger) => trigger.iter().for_each(add_root),
             _ => (0..states as Number).for_each(&mut add_root),
         }
-        if matches!(claim.kind, Kind::InfinitelyOften | Kind::EventuallyAlways) {
+        if matches!(
+            property.kind,
+            Kind::InfinitelyOften | Kind::EventuallyAlways
+        ) {
             // Every allowed state is a root and is already in `region`, so no traversal is needed.
             return region;
         }
@@ -190,7 +196,7 @@ impl Space<'_> {
                 for Step { target, .. } in self.graph.steps_of(state) {
                     if target != OUTSIDE
                         && !region.contains(target)
-                        && self.is_allowed(claim, target)
+                        && self.is_allowed(property, target)
                     {
                         region.insert(target);
                         open.push(target);
@@ -203,7 +209,12 @@ impl Space<'_> {
     /// Finds a shortest path from an initial state to one of `targets`. The path must pass through
     /// a state where a violation can begin (`is_root`), and then stay in `is_allowed` states.
     /// Returns `None` if no such path has at most `length` states.
-    fn way_to(&self, claim: &Claim<'_>, targets: &BitSet, length: usize) -> Option<Vec<Number>> {
+    fn path_to(
+        &self,
+        property: &LivenessProperty<'_>,
+        targets: &BitSet,
+        length: usize,
+    ) -> Option<Vec<Number>> {
         const UNKNOWN: Number = Number::MAX;
         let mut from = Segmented::of(UNKNOWN, self.graph.states());
         let mut states: Vec<Number> = Vec::new();
@@ -212,7 +223,7 @@ impl Space<'_> {
                 let end = self.levels.get(depth + 1);
                 let end = end.copied().unwrap_or(self.graph.states());
                 for root in first as Number..end as Number {
-                    if from.get(root as usize) == UNKNOWN && self.is_root(claim, root) {
+                    if from.get(root as usize) == UNKNOWN && self.is_root(property, root) {
                         from.set(root as usize, root);
                         states.push(root);
                     }
@@ -229,7 +240,7 @@ impl Space<'_> {
                 for Step { target, .. } in self.graph.steps_of(state) {
                     if target != OUTSIDE
                         && from.get(target as usize) == UNKNOWN
-                        && self.is_allowed(claim, target)
+                        && self.is_allowed(property, target)
                     {
                         from.set(target as usize, state);
                         next.push(target);
@@ -242,24 +253,24 @@ impl Space<'_> {
     }
 
     fn way_back(&self, state: Number, from: &Segmented<Number>) -> Vec<Number> {
-        let mut way = vec![state];
+        let mut path = vec![state];
         let mut at = state;
         while from.get(at as usize) != at {
             at = from.get(at as usize);
-            way.push(at);
+            path.push(at);
         }
         while at as usize >= self.levels[1] {
             at = self.parents.get(at as usize);
-            way.push(at);
+            path.push(at);
         }
-        way.reverse();
-        way
+        path.reverse();
+        path
     }
 
     /// Builds a fair cycle through `start` within the strongly connected component `members`. The
     /// cycle visits some state of `must`, if given. An empty cycle means stuttering at `start`.
     fn cycle(&self, start: Number, members: &BitSet, must: Option<&BitSet>) -> Vec<Step> {
-        let mut open = Open::new(self, members, must);
+        let mut open = UnmetRequirements::new(self, members, must);
         open.visit(start);
         let mut cycle: Vec<Step> = Vec::new();
         let mut at = start;
@@ -290,7 +301,7 @@ impl Space<'_> {
     ) -> Vec<Step> {
         let mut came_by: HashMap<Number, (Number, Step)> = HashMap::new();
         let mut queue = VecDeque::from([start]);
-        let way = |came_by: &HashMap<Number, (Number, Step)>, end: Number, last: Option<Step>| {
+        let path = |came_by: &HashMap<Number, (Number, Step)>, end: Number, last: Option<Step>| {
             let mut steps: Vec<Step> = last.into_iter().collect();
             let mut at = end;
             while at != start {
@@ -303,14 +314,14 @@ impl Space<'_> {
         };
         while let Some(state) = queue.pop_front() {
             if state != start && is_wanted(state, None) {
-                return way(&came_by, state, None);
+                return path(&came_by, state, None);
             }
             for step in self.graph.steps_of(state) {
                 if step.target == OUTSIDE || !members.contains(step.target) {
                     continue;
                 }
                 if is_wanted(state, Some(step)) {
-                    return way(&came_by, state, Some(step));
+                    return path(&came_by, state, Some(step));
                 }
                 if step.target != start && !came_by.contains_key(&step.target) {
                     came_by.insert(step.target, (state, step));
@@ -323,7 +334,7 @@ impl Space<'_> {
 }
 
 /// The requirements that a partly built cycle must still meet to be a fair counterexample.
-struct Open<'a> {
+struct UnmetRequirements<'a> {
     space: &'a Space<'a>,
     members: &'a BitSet,
     /// Weakly fair action classes. The cycle must take each one, or visit a state that disables it.
@@ -334,7 +345,7 @@ struct Open<'a> {
     must: Option<&'a BitSet>,
 }
 
-impl<'a> Open<'a> {
+impl<'a> UnmetRequirements<'a> {
     fn new(space: &'a Space<'a>, members: &'a BitSet, must: Option<&'a BitSet>) -> Self {
         let steps = members.iter().flat_map(|state| space.graph.steps_of(state));
         let mut classes: Vec<Class> = Vec::new();

@@ -132,14 +132,14 @@ impl<M: Comparable> Quotient<M> {
 impl<M: Comparable> Quotient<M> {
     /// True if `state` and its canonical form have matching steps. Two steps match if they lead to
     /// equivalent states, fall under the same fairness constraint, and give the same result for
-    /// each step property. `claims` lists the properties.
+    /// each step property.
     pub fn commutes(
         &self,
         state: &M::State,
         fairness: &[Fairness<Self>],
-        claims: &[Property<Self>],
+        properties: &[Property<Self>],
     ) -> bool {
-        let conditions = || claims.iter().map(|claim| &claim.condition);
+        let conditions = || properties.iter().map(|property| &property.condition);
         let steps = |state: &M::State| -> HashSet<_> {
             let from = self.representative(state.clone());
             let steps = self.model.next_steps(state).into_iter();
@@ -159,13 +159,13 @@ impl<M: Comparable> Quotient<M> {
         steps(state) == steps(&(self.canonical)(&self.model, state))
     }
 
-    /// For each property in `claims`, whether `state` is an example or a counterexample.
-    fn shown_by(&self, state: &M::State, claims: &[Property<Self>]) -> Vec<bool> {
+    /// For each property, whether `state` is an example or a counterexample.
+    fn witnessed_by(&self, state: &M::State, properties: &[Property<Self>]) -> Vec<bool> {
         let class = Representative {
             state: state.clone(),
             canonical: state.clone(),
         };
-        let conditions = claims.iter().map(|claim| &claim.condition);
+        let conditions = properties.iter().map(|property| &property.condition);
         conditions
             .map(|condition| condition.is_shown_by(self, &class))
             .collect()
@@ -189,7 +189,7 @@ impl<M: Comparable> Quotient<M> {
     }
 
     /// Tests that equivalent states behave alike. `other` must map the canonical form to an
-    /// equivalent state. The test compares those two states on each state property in `claims`.
+    /// equivalent state. The test compares those two states on each state property.
     ///
     /// For one class in eight, chosen by hash, [`commutes`](Quotient::commutes) must also hold for
     /// two states: the result of `other`, and the state that `class` wraps.
@@ -197,24 +197,24 @@ impl<M: Comparable> Quotient<M> {
         &self,
         class: &Representative<M::State>,
         fairness: &[Fairness<Self>],
-        claims: &[Property<Self>],
+        properties: &[Property<Self>],
         other: fn(&M, &M::State) -> M::State,
     ) -> bool {
         let canonical = class.canonical();
         let is_asked = is_sampled(canonical);
-        if !is_asked && claims.is_empty() {
+        if !is_asked && properties.is_empty() {
             return true;
         }
         let other = other(&self.model, canonical);
-        let commutes = |state| state == canonical || self.commutes(state, fairness, claims);
-        self.shown_by(&other, claims) == self.shown_by(canonical, claims)
+        let commutes = |state| state == canonical || self.commutes(state, fairness, properties);
+        self.witnessed_by(&other, properties) == self.witnessed_by(canonical, properties)
             && (!is_asked || commutes(&other) && commutes(&class.state))
     }
 
-    /// Whether two states agree on each state property in `claims`.
+    /// Whether two states agree on each state property.
     #[doc(hidden)]
-    pub fn agree(&self, [one, other]: [&M::State; 2], claims: &[Property<Self>]) -> bool {
-        self.shown_by(one, claims) == self.shown_by(other, claims)
+    pub fn agree(&self, [one, other]: [&M::State; 2], properties: &[Property<Self>]) -> bool {
+        self.witnessed_by(one, properties) == self.witnessed_by(other, properties)
     }
 
     /// Converts a property of the original model to one of the quotient. State predicates read the

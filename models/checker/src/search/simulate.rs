@@ -104,7 +104,7 @@ where
         end: AtomicU64::new(walks.count),
         steps: AtomicUsize::new(0),
         longest: AtomicUsize::new(0),
-        states: Sketch::new(),
+        states: HyperLogLog::new(),
         memory: MemoryLimit::starting_now(options.memory_max),
         start: Instant::now(),
     };
@@ -183,10 +183,10 @@ fn fingerprint(state: &impl Hash) -> u64 {
     FixedState::default().hash_one(state)
 }
 
-type Shown<M> = Mutex<Option<Walk<M>>>;
+type WitnessSlot<M> = Mutex<Option<Walk<M>>>;
 
 /// A walk that ended with a panic, and the panic message.
-type Caught<M> = (Option<Walk<M>>, String);
+type CaughtPanic<M> = (Option<Walk<M>>, String);
 
 struct Simulation<'a, M: Model> {
     model: &'a M,
@@ -197,16 +197,16 @@ struct Simulation<'a, M: Model> {
     judges_stuttering: bool,
     options: &'a Options<'a>,
     /// For each property, the witness walk with the lowest seed.
-    shown: Vec<Shown<M>>,
+    shown: Vec<WitnessSlot<M>>,
     /// Of the walks that panicked, the one with the lowest seed.
-    caught: Mutex<Option<(u64, Caught<M>)>>,
+    caught: Mutex<Option<(u64, CaughtPanic<M>)>>,
     /// The seed of the next walk.
     next: AtomicU64,
     /// The exclusive upper bound on seeds. It is lowered when a walk ends the simulation early.
     end: AtomicU64,
     steps: AtomicUsize,
     longest: AtomicUsize,
-    states: Sketch,
+    states: HyperLogLog,
     memory: MemoryLimit,
     start: Instant,
 }
@@ -561,9 +561,9 @@ pub(crate) fn choose<A>(actions: &[A], seed: u64, random: &mut Rng) -> usize {
 
 /// Estimates the number of distinct states in little memory, with an error of about 1% (P.
 /// Flajolet, É. Fusy, O. Gandouet, F. Meunier: HyperLogLog, AofA 2007).
-struct Sketch(Vec<AtomicU8>);
+struct HyperLogLog(Vec<AtomicU8>);
 
-impl Sketch {
+impl HyperLogLog {
     /// The number of hash bits that select a `HyperLogLog` register.
     const BITS: u32 = 14;
 
@@ -703,7 +703,7 @@ mod tests {
     #[test]
     fn distinct_states_are_counted_to_a_hundredth() {
         for count in [0_u32, 10, 1000, 100_000, 2_000_000] {
-            let sketch = Sketch::new();
+            let sketch = HyperLogLog::new();
             (0..count).for_each(|state| sketch.add(fingerprint(&state)));
             (0..count / 2).for_each(|state| sketch.add(fingerprint(&state)));
             let error = (sketch.count() as f64 - f64::from(count)).abs();

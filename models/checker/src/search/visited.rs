@@ -13,7 +13,7 @@ use super::FingerprintBits;
 use super::fingerprint::Fingerprint;
 
 /// A fingerprint truncated to the width that a table stores.
-trait Stored: Copy + Eq + Ord + Send + Sync {
+trait StoredFingerprint: Copy + Eq + Ord + Send + Sync {
     /// The atomic integers that hold the fingerprint in an `Entry`.
     type Words: Default + Send + Sync;
 
@@ -24,7 +24,7 @@ trait Stored: Copy + Eq + Ord + Send + Sync {
     fn write(self, words: &Self::Words);
 }
 
-impl Stored for u64 {
+impl StoredFingerprint for u64 {
     type Words = AtomicU64;
 
     fn of(fingerprint: Fingerprint) -> Self {
@@ -41,7 +41,7 @@ impl Stored for u64 {
     }
 }
 
-impl Stored for u128 {
+impl StoredFingerprint for u128 {
     type Words = [AtomicU64; 2];
 
     fn of(fingerprint: Fingerprint) -> Self {
@@ -80,14 +80,14 @@ const CAPACITY_MIN: usize = 8;
 
 /// A table slot. Readers take no lock, so a writer sets `number` last. The other fields are invalid
 /// while `number` is `VACANT`.
-struct Entry<F: Stored> {
+struct Entry<F: StoredFingerprint> {
     fingerprint: F::Words,
     number: AtomicU32,
     /// The state's lowest-numbered parent. Used only while the state's level is being generated.
     parent: AtomicU32,
 }
 
-impl<F: Stored> Entry<F> {
+impl<F: StoredFingerprint> Entry<F> {
     fn vacant() -> Self {
         Self {
             fingerprint: F::Words::default(),
@@ -109,12 +109,12 @@ impl<F: Stored> Entry<F> {
 
 /// The table for one range of fingerprints. Sharding reduces both contention and the extra memory
 /// needed during growth. Slots are in fingerprint order, and collisions use linear probing.
-struct Shard<F: Stored> {
+struct Shard<F: StoredFingerprint> {
     entries: Vec<Entry<F>>,
     /// The maximum number of entries before the shard must grow.
     room: usize,
     /// Held while an entry is added.
-    filling: Apart<Mutex<Filling<F>>>,
+    filling: CachePadded<Mutex<Filling<F>>>,
     /// The sorted fingerprints and their state numbers. Empty until `pack` is called.
     packed: (Vec<F>, Vec<Number>),
 }
@@ -127,17 +127,17 @@ struct Filling<F> {
 
 /// Aligns a value to its own cache lines, to prevent false sharing.
 #[repr(align(128))]
-struct Apart<T>(T);
+struct CachePadded<T>(T);
 
 /// The error for a shard that must grow before it can take another entry.
-struct Full;
+struct ShardFull;
 
-impl<F: Stored> Shard<F> {
+impl<F: StoredFingerprint> Shard<F> {
     fn new() -> Self {
         Self {
             entries: Vec::new(),
             room: 0,
-            filling: Apart(Mutex::new(Filling {
+            filling: CachePadded(Mutex::new(Filling {
                 len: 0,
                 fresh: Vec::new(),
             })),
@@ -167,16 +167,16 @@ impl<F: Stored> Shard<F> {
         }
     }
 
-    fn visit(&self, fingerprint: F, parent: Number, index: usize) -> Result<Visit, Full> {
+    fn visit(&self, fingerprint: F, parent: Number, index: usize) -> Result<Visit, ShardFull> {
         let found = self.find(fingerprint, self.place(fingerprint));
-        let (mut at, mut number) = found.ok_or(Full)?;
+        let (mut at, mut number) = found.ok_or(ShardFull)?;
         if number == VACANT {
             let mut filling = self.filling();
             // Another thread may have filled the slot before this thread took the lock.
-            (at, number) = self.find(fingerprint, at).ok_or(Full)?;
+            (at, number) = self.find(fingerprint, at).ok_or(ShardFull)?;
             if number == VACANT {
                 if filling.len == self.room {
-                    return Err(Full);
+                    return Err(ShardFull);
                 }
                 number = PROVISIONAL | (filling.fresh.len() * SHARDS + index) as Number;
                 self.entries[at].fill(fingerprint, number, parent);
@@ -404,21 +404,21 @@ impl Visitor<'_> {
 }
 
 /// A concurrent hash table of visited states, keyed by fingerprints of type `F`.
-struct Table<F: Stored> {
+struct Table<F: StoredFingerprint> {
     /// Locked for writing only while a shard grows or is packed.
     shards: RwLock<Vec<Shard<F>>>,
     bytes: AtomicUsize,
     bytes_peak: AtomicUsize,
 }
 
-struct TableVisitor<'a, F: Stored> {
+struct TableVisitor<'a, F: StoredFingerprint> {
     table: &'a Table<F>,
     shards: Option<RwLockReadGuard<'a, Vec<Shard<F>>>>,
 }
 
 const NOT_POISONED: &str = "no worker panics while a table grows";
 
-impl<F: Stored> Table<F> {
+impl<F: StoredFingerprint> Table<F> {
     fn new() -> Self {
         Self {
             shards: RwLock::new((0..SHARDS).map(|_| Shard::new()).collect()),
@@ -501,7 +501,7 @@ impl<F: Stored> Table<F> {
     }
 }
 
-impl<F: Stored> TableVisitor<'_, F> {
+impl<F: StoredFingerprint> TableVisitor<'_, F> {
     #[inline]
     fn prefetch(&self, fingerprint: F) {
         if let Some(shards) = &self.shards {
@@ -526,7 +526,7 @@ impl<F: Stored> TableVisitor<'_, F> {
             let shards = self.shards.get_or_insert_with(|| table.shards());
             match shards[index].visit(fingerprint, parent, index) {
                 Ok(visit) => return visit,
-                Err(Full) => {
+                Err(ShardFull) => {
                     self.shards = None;
                     table.grow(index);
                 }
@@ -535,6 +535,6 @@ impl<F: Stored> TableVisitor<'_, F> {
     }
 }
 
-fn shard_of<F: Stored>(fingerprint: F) -> usize {
+fn shard_of<F: StoredFingerprint>(fingerprint: F) -> usize {
     (fingerprint.upper() >> (64 - SHARD_BITS)) as usize
 }

@@ -128,17 +128,17 @@ impl Generated {
     /// Reachability properties and expected violations are left out, because a generated instance
     /// may be too small to contain an example or a counterexample.
     fn guarantees(&self, model: &dyn AnyModel) -> Vec<ShownClaim> {
-        let mut claims = model.exhibit(None).claims();
-        claims.retain(|claim| {
-            let is_safety = ["always", "every step"].contains(&claim.kind);
-            claim.expected && (is_safety || self.is_live && is_liveness(claim.kind))
+        let mut properties = model.exhibit(None).claims();
+        properties.retain(|property| {
+            let is_safety = ["always", "every step"].contains(&property.kind);
+            property.expected && (is_safety || self.is_live && is_liveness(property.kind))
         });
-        claims
+        properties
     }
 
     /// True if this instance should check liveness, but no liveness property is expected to hold.
     pub(super) fn lacks_liveness(&self, model: &dyn AnyModel) -> bool {
-        self.is_live && !(self.guarantees(model).iter()).any(|claim| is_liveness(claim.kind))
+        self.is_live && !(self.guarantees(model).iter()).any(|property| is_liveness(property.kind))
     }
 
     /// Checks the properties that are expected to hold. Then checks [`TOGETHER`]: a single run must
@@ -178,7 +178,7 @@ impl Generated {
         settings: &Settings<'_>,
     ) -> Report {
         let guarantees = self.guarantees(model).into_iter();
-        let names: Vec<_> = guarantees.map(|claim| claim.name).collect();
+        let names: Vec<_> = guarantees.map(|property| property.name).collect();
         let mut settings = settings.clone();
         settings.properties = settings.properties.or(Some(&names));
         let mut report = model.report(named, engine, &settings);

@@ -19,7 +19,7 @@
 //! * A *configuration* is a tuple after stabilisation, plus the set of actors that stay down.
 //! * An *exchange* is the sequence of deliveries between two timeouts. Deliveries take no time. A
 //!   *cascade* is an exchange that never ends.
-//! * To *show* a property is to violate it (an invariant) or to satisfy it (a `sometimes` goal).
+//! * A *witness* violates an invariant, or satisfies a `sometimes` goal.
 
 mod asynchronous;
 mod full;

@@ -67,7 +67,7 @@ pub fn search(
     if !plan
         .downs
         .iter()
-        .all(|it| cache.model.judge((&initial, &[]), &it.actors, 0).0)
+        .all(|it| cache.model.evaluate((&initial, &[]), &it.actors, 0).0)
     {
         return Err(Declined::new(
             "the boundary depends on which actors are down",
@@ -123,8 +123,13 @@ impl Phases<'_, '_> {
                 return Ok(end);
             }
             if is_complete {
-                self.stable.check_spent()?;
-                let outside = self.prefix.firsts.iter().filter(|it| it.is_none()).count();
+                self.stable.check_obsolete()?;
+                let outside = self
+                    .prefix
+                    .first_states
+                    .iter()
+                    .filter(|it| it.is_none())
+                    .count();
                 return Ok(if outside == 0 {
                     End::Exhausted
                 } else {
@@ -140,16 +145,16 @@ impl Phases<'_, '_> {
         let Prefix {
             search,
             steps,
-            firsts,
+            first_states,
             ..
         } = &mut self.prefix;
         search.finish();
         if !self.stable.is_empty() {
-            let within = firsts.iter().positions(Option::is_some);
+            let within = first_states.iter().positions(Option::is_some);
             self.refusal =
                 steps.failed_condition(within.map(|it| search.tuples.get(it as TupleId)));
         }
-        steps.spent.check(&mut steps.cache)?;
+        steps.obsolete.check(&mut steps.cache)?;
         steps.cache.group.check()?;
         let is_early = |it: &Method| matches!(it, Method::States | Method::Steps);
         self.complete =
@@ -163,10 +168,13 @@ impl Phases<'_, '_> {
         let Prefix {
             search,
             steps,
-            firsts,
+            first_states,
             ..
         } = &self.prefix;
-        let (mut batch, total) = (Vec::from_iter(self.visited..firsts.len()), firsts.len());
+        let (mut batch, total) = (
+            Vec::from_iter(self.visited..first_states.len()),
+            first_states.len(),
+        );
         if self.stable.is_empty() {
             self.visited = total;
             return Ok(None);
@@ -187,7 +195,11 @@ impl Phases<'_, '_> {
             });
         }
         for chunk in batch.chunks(CHUNK) {
-            let Prefix { search, firsts, .. } = &self.prefix;
+            let Prefix {
+                search,
+                first_states,
+                ..
+            } = &self.prefix;
             let phase = format!(
                 "after stabilisation, {}% of the tuples so far",
                 100 * self.visited / total
@@ -195,7 +207,7 @@ impl Phases<'_, '_> {
             self.monitor.enter(search.progress, phase);
             let starts = chunk
                 .iter()
-                .filter_map(|id| Some((firsts[*id]?, search.tuples.get(*id as TupleId))));
+                .filter_map(|id| Some((first_states[*id]?, search.tuples.get(*id as TupleId))));
             self.stable
                 .visit_tuples(&self.monitor, self.plan, &starts.collect_vec());
             self.visited += chunk.len();
@@ -223,7 +235,7 @@ impl Phases<'_, '_> {
             match self.stable.has_reached_limit() || self.prefix.search.is_full() {
                 true => limit.or(Some(End::Memory)),
                 false => limit.filter(|_| {
-                    !self.prefix.is_complete() || self.visited < self.prefix.firsts.len()
+                    !self.prefix.is_complete() || self.visited < self.prefix.first_states.len()
                 }),
             },
         )
@@ -276,7 +288,7 @@ impl Phases<'_, '_> {
                 ..self.prefix.search.progress
             },
             facts: Facts {
-                tuples: Some(self.prefix.firsts.iter().flatten().count()),
+                tuples: Some(self.prefix.first_states.iter().flatten().count()),
                 ..Facts::default()
             },
         }

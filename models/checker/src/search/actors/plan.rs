@@ -77,10 +77,10 @@ pub struct Plan {
     pub throughout: Mask,
     pub crashes_max: usize,
     /// True if the search discards obsolete messages while it explores the deliveries between two
-    /// timeouts. Requires timer durations, and a `spent` predicate to identify those messages.
+    /// timeouts. Requires timer durations, and `ModelCheck::spent` to identify those messages.
     pub forgets_in_exchanges: bool,
-    /// True if the user declared that the model's predicates ignore the network (`ignore_network`).
-    pub is_declared: bool,
+    /// True if the user declared that the model's predicates ignore the network.
+    pub has_ignore_network: bool,
     /// The leads-to properties. Bit `i` stands for the model's liveness property `i`.
     pub leads_to: Mask,
     /// The sets of crashed actors under which liveness is checked. `downs[0]` has no actors.
@@ -232,8 +232,8 @@ impl Plan {
             expected: those(&|it| it.expected),
             throughout,
             crashes_max: model.model.max_crashes,
-            forgets_in_exchanges: model.durations.is_some() && !model.spent.is_empty(),
-            is_declared: scopes.is_declared,
+            forgets_in_exchanges: model.durations.is_some() && !model.obsolete.is_empty(),
+            has_ignore_network: scopes.has_ignore_network,
             leads_to: mask(model.liveness.iter().positions(|it| it.trigger.is_some())),
             downs: downs(
                 liveness

@@ -16,7 +16,7 @@ use super::model::types::{CheckableActor, History};
 use super::model::{PartialSynchrony, PhasedAction};
 use super::phases::{self, Publish, Searched};
 use super::plan::Plan;
-use super::verdicts::conclusions::{Conclusions, ROUNDS_NOT_USED, Reduced, blank};
+use super::verdicts::conclusions::{Conclusions, ROUNDS_NOT_USED, Reduced, empty_exploration};
 use super::verdicts::replay;
 use crate::properties::{Exploration, Parts, Run, Verdict};
 use crate::search::Settings;
@@ -157,12 +157,12 @@ pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 
             reduced.facts.rounds = Some(format!("{ROUNDS_NOT_USED}, because {why}"));
             return Ok(reduced);
         }
-        Err(Declined(why)) if !model.spent.is_empty() => why,
+        Err(Declined(why)) if !model.obsolete.is_empty() => why,
         result => return result,
     };
     model.forget_marks();
     let reduced = reduce(
-        (&model.without_spent(), properties, fairness),
+        (&model.keeping_obsolete(), properties, fairness),
         scopes,
         settings,
     )?;
@@ -199,7 +199,7 @@ fn reduce<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 progress,
                 end,
                 verdicts,
-                ..blank()
+                ..empty_exploration()
             };
             Ok(Reduced {
                 exploration,
@@ -265,7 +265,7 @@ pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: Hist
             progress,
             end,
             verdicts,
-            ..blank()
+            ..empty_exploration()
         };
         Reduced { exploration, facts }
     };

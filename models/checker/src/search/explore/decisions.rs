@@ -7,9 +7,9 @@ use std::thread;
 
 use itertools::Itertools;
 
-use super::{Explored, Search, Temporal};
+use super::{Explored, LivenessKind, Search};
 use crate::properties::{End, Memory};
-use crate::search::liveness::{Claim, Finding, Kind, Lasso, Space};
+use crate::search::liveness::{Finding, Kind, Lasso, LivenessProperty, Space};
 use crate::search::segmented::BitSet;
 use crate::search::stepper::Plane;
 use crate::search::visited::Number;
@@ -99,9 +99,9 @@ impl Search<'_> {
             true => Default::default(),
             false => self.decide_all(&explored, end),
         };
-        let decisions = self.claims.iter().enumerate().map(|(index, claim)| {
-            let cases = (0..claim.cases).map(|case| findings.remove(&(index, case)));
-            claim.temporal.map(|_| Decision::of(cases))
+        let decisions = self.properties.iter().enumerate().map(|(index, property)| {
+            let cases = (0..property.cases).map(|case| findings.remove(&(index, case)));
+            property.liveness.map(|_| Decision::of(cases))
         });
         Searched {
             explored,
@@ -124,15 +124,18 @@ impl Search<'_> {
             classes: &classes,
             has_boundary: matches!(end, End::Boundary(_)),
         };
-        let claims = self.claims.iter().enumerate();
-        let claims = claims.filter(|(_, claim)| claim.temporal.is_some());
-        let cases = claims.flat_map(|(index, claim)| (0..claim.cases).map(move |at| (index, at)));
+        let properties = self.properties.iter().enumerate();
+        let properties = properties.filter(|(_, property)| property.liveness.is_some());
+        let cases =
+            properties.flat_map(|(index, property)| (0..property.cases).map(move |at| (index, at)));
         let cases: Vec<Case> = cases.collect();
         let next = AtomicUsize::new(0);
         let work = || {
             let mut found = Vec::new();
             while let Some(&case) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
-                let decided = self.claim(case, explored).map(|claim| space.decide(&claim));
+                let decided = self
+                    .property(case, explored)
+                    .map(|property| space.decide(&property));
                 found.extend(decided.map(|decided| (case, decided)));
             }
             found
@@ -156,19 +159,23 @@ impl Search<'_> {
 
     /// Collects the sets of states that satisfy a liveness property's predicates. Returns `None` if
     /// they were not recorded, which happens if the option `stop_at` selects another property.
-    fn claim<'b>(&self, (index, case): Case, explored: &'b Explored) -> Option<Claim<'b>> {
+    fn property<'b>(
+        &self,
+        (index, case): Case,
+        explored: &'b Explored,
+    ) -> Option<LivenessProperty<'b>> {
         let plane = |wanted: Plane| {
             let at = self.planes.iter().position(|&plane| plane == wanted);
             at.map(|at| &explored.planes[at])
         };
         let goal = plane(Plane::Goal(index, case))?;
-        let kind = match self.claims[index].temporal? {
-            Temporal::Eventually => Kind::Eventually,
-            Temporal::LeadsTo => Kind::LeadsTo(plane(Plane::Trigger(index, case))?),
-            Temporal::InfinitelyOften => Kind::InfinitelyOften,
-            Temporal::EventuallyAlways => Kind::EventuallyAlways,
+        let kind = match self.properties[index].liveness? {
+            LivenessKind::Eventually => Kind::Eventually,
+            LivenessKind::LeadsTo => Kind::LeadsTo(plane(Plane::Trigger(index, case))?),
+            LivenessKind::InfinitelyOften => Kind::InfinitelyOften,
+            LivenessKind::EventuallyAlways => Kind::EventuallyAlways,
         };
         let bound = plane(Plane::Bound(index));
-        Some(Claim { kind, goal, bound })
+        Some(LivenessProperty { kind, goal, bound })
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard};
 
 use stateright::Model;
 
-use super::{CHUNK, Expands, Part, Place, Search, Witness, panic_message};
+use super::{CHUNK, Expands, PanicSite, Part, Search, Witness, panic_message};
 use crate::search::graph::{OUTSIDE, Step};
 use crate::search::stepper::{Fingerprint, Stepper, Successor, Successors};
 use crate::search::visited::{Level, Number, Visitor};
@@ -50,8 +50,8 @@ impl<W> Frontier<W> {
     /// Takes the newest chunk of worker `own`, or else the oldest chunk of another worker.
     fn take(&self, own: usize) -> Option<Chunk<W>> {
         let mine = self.of(own).pop_back();
-        let mut others = (0..self.0.len()).filter(|&worker| worker != own);
-        mine.or_else(|| others.find_map(|worker| self.of(worker).pop_front()))
+        let mut helpers = (0..self.0.len()).filter(|&worker| worker != own);
+        mine.or_else(|| helpers.find_map(|worker| self.of(worker).pop_front()))
     }
 }
 
@@ -127,12 +127,13 @@ where
         let mut worker = self.worker(0);
         let initial = catching(|| self.model.init_states());
         let initial = initial.unwrap_or_else(|message| {
-            self.search.caught_in(Place::Initial(None), message);
+            self.search.caught_in(PanicSite::Initial(None), message);
             Vec::new()
         });
         for (index, state) in initial.into_iter().enumerate() {
             if let Err(message) = catching(|| worker.begin_with(self.model, state)) {
-                self.search.caught_in(Place::Initial(Some(index)), message);
+                self.search
+                    .caught_in(PanicSite::Initial(Some(index)), message);
                 break;
             }
         }
@@ -243,7 +244,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
         while let Some((property, target)) = self.successors.witnessed.pop() {
             search.witness(property, Witness::Step(number, target));
         }
-        let place = Place::Expanding(number, self.successors.begun as usize);
+        let place = PanicSite::Expanding(number, self.successors.begun as usize);
         let result = result.map_err(|message| search.caught_in(place, message));
         result.is_ok()
     }
@@ -276,7 +277,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             self.part.expansion.take_back();
         }
         if let Err(message) = result {
-            let place = Place::Expanding(expanded.number, begun);
+            let place = PanicSite::Expanding(expanded.number, begun);
             self.search.caught_in(place, message);
         }
     }

@@ -48,10 +48,12 @@ pub fn explore_with<M, S: Stepper<M>>(
 where
     M: Model<State: Clone + Hash + PartialEq, Action: Clone> + Sync,
 {
-    let outline = |property| ClaimOutline::of(property, settings);
-    let claims = properties.iter().map(outline).collect();
+    let metadata = properties
+        .iter()
+        .map(|it| PropertyMetadata::of(it, settings))
+        .collect();
     let strengths = fairness.iter().map(|assumed| assumed.strength).collect();
-    let search = Search::new(claims, strengths, settings);
+    let search = Search::new(metadata, strengths, settings);
     let searched = search.run(&Expander::new(&search, model, stepper));
     let (stepper, bits) = (RefCell::new(stepper()), settings.options.fingerprint_bits);
     let successors = |state: &M::State| {
@@ -74,9 +76,9 @@ where
 }
 
 /// A guard that stops the progress thread when dropped, even if the search panics.
-struct Over<'a>(&'a (Mutex<bool>, Condvar));
+struct ProgressGuard<'a>(&'a (Mutex<bool>, Condvar));
 
-impl Drop for Over<'_> {
+impl Drop for ProgressGuard<'_> {
     fn drop(&mut self) {
         if let Ok(mut ended) = self.0.0.lock() {
             *ended = true;
@@ -94,10 +96,10 @@ enum Witness {
 }
 
 /// A property's metadata, which does not depend on the model's type.
-struct ClaimOutline {
+struct PropertyMetadata {
     name: &'static str,
     /// The kind of liveness property, or `None` for a state or step property.
-    temporal: Option<Temporal>,
+    liveness: Option<LivenessKind>,
     cases: usize,
     has_bound: bool,
     /// Whether the search stops at this property's first example or counterexample.
@@ -108,27 +110,27 @@ struct ClaimOutline {
 
 /// The liveness variants of [`Condition`].
 #[derive(Clone, Copy, Eq, PartialEq)]
-enum Temporal {
+enum LivenessKind {
     Eventually,
     LeadsTo,
     InfinitelyOften,
     EventuallyAlways,
 }
 
-impl ClaimOutline {
+impl PropertyMetadata {
     fn of<M: Model>(property: &Property<M>, settings: &Settings<'_>) -> Self {
         let is_unexpected = property.expected != property.condition.witness_is_example();
         Self {
             name: property.name,
-            temporal: match property.condition {
+            liveness: match property.condition {
                 Condition::Always(_)
                 | Condition::Sometimes(_)
                 | Condition::EveryStep(_)
                 | Condition::SomeStep(_) => None,
-                Condition::Eventually(_) => Some(Temporal::Eventually),
-                Condition::LeadsTo { .. } => Some(Temporal::LeadsTo),
-                Condition::InfinitelyOften(_) => Some(Temporal::InfinitelyOften),
-                Condition::EventuallyAlways(_) => Some(Temporal::EventuallyAlways),
+                Condition::Eventually(_) => Some(LivenessKind::Eventually),
+                Condition::LeadsTo { .. } => Some(LivenessKind::LeadsTo),
+                Condition::InfinitelyOften(_) => Some(LivenessKind::InfinitelyOften),
+                Condition::EventuallyAlways(_) => Some(LivenessKind::EventuallyAlways),
             },
             cases: property.condition.cases(),
             has_bound: property.bound.is_some(),
@@ -141,32 +143,31 @@ impl ClaimOutline {
 }
 
 /// Lists the state predicates (`Plane`s) that the search must record to decide liveness.
-fn planes(claims: &[ClaimOutline], stop_at: Option<&str>) -> Vec<Plane> {
+fn planes(properties: &[PropertyMetadata], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
-    for (index, claim) in claims.iter().enumerate() {
-        if claim.temporal.is_none() || stop_at.is_some_and(|name| name != claim.name) {
+    for (index, property) in properties.iter().enumerate() {
+        if property.liveness.is_none() || stop_at.is_some_and(|name| name != property.name) {
             continue;
         }
-        for case in 0..claim.cases {
+        for case in 0..property.cases {
             planes.push(Plane::Goal(index, case));
-            if claim.temporal == Some(Temporal::LeadsTo) {
+            if property.liveness == Some(LivenessKind::LeadsTo) {
                 planes.push(Plane::Trigger(index, case));
             }
         }
-        planes.extend(claim.has_bound.then_some(Plane::Bound(index)));
+        planes.extend(property.has_bound.then_some(Plane::Bound(index)));
     }
     planes
 }
 
 /// A panic in the model's actions, steps or properties.
-struct Caught {
-    place: Place,
+struct CaughtPanic {
+    place: PanicSite,
     message: String,
 }
 
-/// Where the model's code panicked.
 #[derive(Clone, Copy)]
-enum Place {
+enum PanicSite {
     /// In `init_states` (`None`), or while checking initial state `i` (`Some(i)`).
     Initial(Option<usize>),
     /// While expanding a state. The fields are its id and the number of actions started so far.
@@ -193,7 +194,7 @@ trait Expands: Sync {
 
 /// The search state, which all workers share.
 struct Search<'a> {
-    claims: Vec<ClaimOutline>,
+    properties: Vec<PropertyMetadata>,
     strengths: Vec<Strength>,
     options: &'a Options<'a>,
     settings: &'a Settings<'a>,
@@ -211,7 +212,7 @@ struct Search<'a> {
     expanded: AtomicUsize,
     stopped: OnceLock<End>,
     /// The panic to report, if the model has panicked. See `caught_in`.
-    caught: Mutex<Option<Caught>>,
+    caught: Mutex<Option<CaughtPanic>>,
     /// The id of the state in which `caught` occurred, or `Number::MAX` if there was no panic.
     caught_at: AtomicU32,
     monitor: Monitor<'a>,
@@ -219,7 +220,7 @@ struct Search<'a> {
 
 /// The channels to a helper thread. The thread lives for the whole search, so that it keeps its
 /// allocator cache between levels.
-struct Other {
+struct Helper {
     task: Sender<Arc<Level>>,
     reports: Receiver<std::thread::Result<Part>>,
 }
@@ -249,23 +250,23 @@ struct Explored {
 
 impl<'a> Search<'a> {
     fn new(
-        claims: Vec<ClaimOutline>,
+        properties: Vec<PropertyMetadata>,
         strengths: Vec<Strength>,
         settings: &'a Settings<'a>,
     ) -> Self {
         let options = &settings.options;
         if let Some(name) = options.stop_at {
-            let known = claims.iter().any(|claim| claim.name == name);
+            let known = properties.iter().any(|property| property.name == name);
             assert!(known, "there is no property {name:?} to stop at");
         }
         Self {
             options,
             settings,
-            planes: planes(&claims, options.stop_at),
+            planes: planes(&properties, options.stop_at),
             visited: Visited::new(options.fingerprint_bits),
             classes: Classes::default(),
-            witnesses: claims.iter().map(|_| Mutex::default()).collect(),
-            found: claims.iter().map(|_| AtomicBool::new(false)).collect(),
+            witnesses: properties.iter().map(|_| Mutex::default()).collect(),
+            found: properties.iter().map(|_| AtomicBool::new(false)).collect(),
             unique: AtomicUsize::new(0),
             generated: AtomicUsize::new(0),
             cut: AtomicUsize::new(0),
@@ -275,7 +276,7 @@ impl<'a> Search<'a> {
             caught: Mutex::default(),
             caught_at: AtomicU32::new(Number::MAX),
             monitor: Monitor::start(settings),
-            claims,
+            properties,
             strengths,
         }
     }
@@ -301,7 +302,7 @@ impl<'a> Search<'a> {
                     report(&self.progress());
                 });
             }
-            let _over = Over(&over);
+            let _guard = ProgressGuard(&over);
             let mut explored = Explored::default();
             let end = self.explore(model, &mut explored);
             self.decide(explored, end)
@@ -311,7 +312,7 @@ impl<'a> Search<'a> {
     fn explore(&self, model: &dyn Expands, explored: &mut Explored) -> End {
         let threads = self.options.threads.max(1);
         std::thread::scope(|scope| {
-            let others = (1..threads).map(|own| {
+            let helpers = (1..threads).map(|own| {
                 let (task, tasks) = channel::<Arc<Level>>();
                 let (report, reports) = channel();
                 scope.spawn(move || {
@@ -321,9 +322,9 @@ impl<'a> Search<'a> {
                         let _ = report.send(catch_unwind(expand));
                     }
                 });
-                Other { task, reports }
+                Helper { task, reports }
             });
-            self.explore_levels(explored, model, others.collect())
+            self.explore_levels(explored, model, helpers.collect())
         })
     }
 
@@ -331,7 +332,7 @@ impl<'a> Search<'a> {
         &self,
         explored: &mut Explored,
         model: &dyn Expands,
-        others: Vec<Other>,
+        helpers: Vec<Helper>,
     ) -> End {
         explored.planes = self.planes.iter().map(|_| BitSet::new(0)).collect();
         model.begin();
@@ -370,8 +371,8 @@ impl<'a> Search<'a> {
                 return End::Interrupted;
             }
             // A small level is not worth waking the other workers.
-            let others = if states <= CHUNK { &[] } else { &others[..] };
-            let parts = Self::expand_level(model, others, level);
+            let helpers = if states <= CHUNK { &[] } else { &helpers[..] };
+            let parts = Self::expand_level(model, helpers, level);
             level = self.settle(explored, parts);
         }
     }
@@ -408,11 +409,11 @@ impl<'a> Search<'a> {
     /// Updates `found`. Returns true if some property has both a witness and `ends_search` set.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
-        for (index, claim) in self.claims.iter().enumerate() {
+        for (index, property) in self.properties.iter().enumerate() {
             let witness = self.witnesses[index].lock();
             if witness.expect("no worker panics holding it").is_some() {
                 self.found[index].store(true, Ordering::Relaxed);
-                is_over |= claim.ends_search;
+                is_over |= property.ends_search;
             }
         }
         is_over
@@ -421,43 +422,44 @@ impl<'a> Search<'a> {
     /// True if every property except the symmetry check has an example or a counterexample. That
     /// check need not finish, because the runs found are real even if the model is not symmetric.
     fn is_decided(&self) -> bool {
-        let mut found = self.claims.iter().zip(&self.found);
-        found.all(|(claim, found)| claim.name == SYMMETRIC || found.load(Ordering::Relaxed))
+        let mut found = self.properties.iter().zip(&self.found);
+        found.all(|(property, found)| property.name == SYMMETRIC || found.load(Ordering::Relaxed))
     }
 
     fn open_properties(&self) -> Vec<usize> {
         let is_open = |index: &usize| {
-            self.claims[*index].temporal.is_none() && !self.found[*index].load(Ordering::Relaxed)
+            self.properties[*index].liveness.is_none()
+                && !self.found[*index].load(Ordering::Relaxed)
         };
-        (0..self.claims.len()).filter(is_open).collect()
+        (0..self.properties.len()).filter(is_open).collect()
     }
 
-    fn caught(&self) -> MutexGuard<'_, Option<Caught>> {
+    fn caught(&self) -> MutexGuard<'_, Option<CaughtPanic>> {
         self.caught.lock().expect("nobody panics holding it")
     }
 
     /// Records the model's panic. If there are several, the lowest (state id, action index) wins.
-    fn caught_in(&self, place: Place, message: String) {
+    fn caught_in(&self, place: PanicSite, message: String) {
         let rank = |place| match place {
-            Place::Initial(_) => (0, 0),
-            Place::Expanding(number, begun) => (number, begun),
+            PanicSite::Initial(_) => (0, 0),
+            PanicSite::Expanding(number, begun) => (number, begun),
         };
         let mut caught = self.caught();
         if (caught.as_ref()).is_none_or(|first| rank(place) < rank(first.place)) {
             self.caught_at.store(rank(place).0, Ordering::Relaxed);
-            *caught = Some(Caught { place, message });
+            *caught = Some(CaughtPanic { place, message });
         }
     }
 
-    fn expand_level(model: &dyn Expands, others: &[Other], level: Level) -> Vec<Part> {
+    fn expand_level(model: &dyn Expands, helpers: &[Helper], level: Level) -> Vec<Part> {
         let level = Arc::new(level);
-        for other in others {
-            let sent = other.task.send(Arc::clone(&level));
+        for helper in helpers {
+            let sent = helper.task.send(Arc::clone(&level));
             sent.expect("a worker ends after its last task");
         }
         let mut parts = vec![model.expand(0, &level)];
-        for other in others {
-            let report = other.reports.recv();
+        for helper in helpers {
+            let report = helper.reports.recv();
             let report = report.expect("a worker reports on each task");
             parts.push(report.unwrap_or_else(|panic| resume_unwind(panic)));
         }
@@ -482,9 +484,9 @@ impl<'a> Search<'a> {
         let mut best = self.witnesses[index]
             .lock()
             .expect("no worker panics holding it");
-        let claim = &self.claims[index];
-        if let (None, Some(expected)) = (*best, claim.refutes) {
-            self.settings.announce(claim.name, expected);
+        let property = &self.properties[index];
+        if let (None, Some(expected)) = (*best, property.refutes) {
+            self.settings.announce(property.name, expected);
         }
         if best.is_none_or(|best| witness < best) {
             *best = Some(witness);

@@ -5,7 +5,7 @@ use std::hash::Hash;
 
 use stateright::Model;
 
-use super::{Caught, Explored, Place, Search, Searched, Witness};
+use super::{CaughtPanic, Explored, PanicSite, Search, Searched, Witness};
 use crate::properties::validate::{stuttering_witness, validate};
 use crate::properties::{
     Answer, Condition, DETERMINISTIC, End, Exploration, Fairness, Panic, Property, Run, Verdict,
@@ -123,13 +123,13 @@ impl<M: Model<State: Clone + Hash + PartialEq, Action: Clone>> Replay<'_, M> {
     }
 
     /// Rebuilds the run that led to a panic, without repeating the call that panicked.
-    fn panic(&self, Caught { place, message }: Caught, explored: &Explored) -> Panic<M> {
+    fn panic(&self, CaughtPanic { place, message }: CaughtPanic, explored: &Explored) -> Panic<M> {
         let (run, action) = match place {
-            Place::Initial(index) => {
+            PanicSite::Initial(index) => {
                 let state = index.map(|index| self.model.init_states().swap_remove(index));
                 (state.map(Run::of), None)
             }
-            Place::Expanding(state, begun) => {
+            PanicSite::Expanding(state, begun) => {
                 let run = self.follow_way(&way_to(state, explored));
                 let run = run.unwrap_or_else(|diverged| panic!("{}", diverged.message));
                 let mut actions = Vec::new();

@@ -51,7 +51,7 @@ pub struct Move {
 
 /// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
-struct Menu {
+struct EnabledMoves {
     /// The messages sent by steps that have no other effect, as an index into `Moves::sets`.
     answers: u32,
     moves: Range<u32>,
@@ -69,13 +69,13 @@ pub struct Moves {
     /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
     /// For each local state, the messages that the actor will ignore forever.
-    spent: Vec<Vec<u32>>,
+    obsolete: Vec<Vec<u32>>,
     pub sets: Lists,
     /// The messages that each step sends, as an index into `sets`.
     sent: HashMap<StepId, u32>,
-    /// The cache key of each entry in `menus`: a local state, a history and an inbox.
+    /// The cache key of each entry in `enabled`: a local state, a history and an inbox.
     keys: Lists,
-    menus: Vec<Menu>,
+    enabled: Vec<EnabledMoves>,
     all: Vec<Move>,
     key: Vec<u32>,
     before: Vec<u32>,
@@ -132,7 +132,13 @@ impl Moves {
     }
 
     #[inline]
-    fn menu(&mut self, space: &mut dyn Space, tuple: &[Id], actor: usize, network: &[u32]) -> Menu {
+    fn enabled_moves(
+        &mut self,
+        space: &mut dyn Space,
+        tuple: &[Id],
+        actor: usize,
+        network: &[u32],
+    ) -> EnabledMoves {
         self.key.clear();
         self.key.extend([tuple[LOCALS + actor], tuple[HISTORY]]);
         self.key.extend(
@@ -143,10 +149,10 @@ impl Moves {
         );
         while self.key.len() > 2 && self.key.pop_if(|last| *last == 0).is_some() {}
         let number = self.keys.intern(&self.key) as usize;
-        if number == self.menus.len() {
+        if number == self.enabled.len() {
             self.learn(space, actor as u32);
         }
-        self.menus[number].clone()
+        self.enabled[number].clone()
     }
 
     fn learn(&mut self, space: &mut dyn Space, actor: u32) {
@@ -155,7 +161,7 @@ impl Moves {
         for slot in bits::members(&key[2..]).map(Some).chain([None]) {
             let envelope = slot.map(|it| self.envelopes[it as usize]);
             if let Some((slot, _)) = slot.zip(envelope).filter(|it| space.forgets(from, it.1)) {
-                bits::insert(at(&mut self.spent, from), slot);
+                bits::insert(at(&mut self.obsolete, from), slot);
                 continue;
             }
             for step in space.steps(from, envelope) {
@@ -187,18 +193,18 @@ impl Moves {
             }
         }
         self.key = key;
-        self.menus.push(Menu {
+        self.enabled.push(EnabledMoves {
             answers: self.sets.intern(&answers),
             moves: first as u32..self.all.len() as u32,
         });
     }
 
     #[inline]
-    pub fn forget_spent(&self, tuple: &[Id], network: &mut Vec<u32>) {
-        let spent = locals(tuple)
+    pub fn forget_obsolete(&self, tuple: &[Id], network: &mut Vec<u32>) {
+        let obsolete = locals(tuple)
             .iter()
-            .filter_map(|it| self.spent.get(*it as usize));
-        spent.for_each(|it| bits::remove_all(network, it));
+            .filter_map(|it| self.obsolete.get(*it as usize));
+        obsolete.for_each(|it| bits::remove_all(network, it));
     }
 
     /// Applies the steps that only send messages, until `network` stops growing. `tuple` is the
@@ -208,13 +214,13 @@ impl Moves {
         while bits::count(network) <= messages_max {
             self.before.clone_from(network);
             for actor in 0..self.inboxes.len() {
-                let answers = self.menu(space, tuple, actor, network).answers;
+                let answers = self.enabled_moves(space, tuple, actor, network).answers;
                 if !bits::is_subset(self.sets.get(answers), network) {
                     bits::insert_all(network, self.sets.get(answers));
-                    self.forget_spent(tuple, network);
+                    self.forget_obsolete(tuple, network);
                 }
             }
-            self.forget_spent(tuple, network);
+            self.forget_obsolete(tuple, network);
             if bits::is_subset(network, &self.before) {
                 return true;
             }
@@ -233,7 +239,7 @@ impl Moves {
     ) {
         moves.clear();
         for actor in 0..self.inboxes.len() {
-            let own = self.menu(space, tuple, actor, network).moves;
+            let own = self.enabled_moves(space, tuple, actor, network).moves;
             moves.extend_from_slice(&self.all[own.start as usize..own.end as usize]);
         }
     }

@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records the `Goals` of `tuple`, a state without its messages. Also tries crashing each set
-    /// in `downs`. If that clears a trigger whose goal is unmet, adds the property to `dropped`.
+    /// Records the `Goals` of `tuple`. Also tries crashing each set in `downs`. If that clears a
+    /// trigger whose goal is unmet, adds the property to `dropped`.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {

@@ -31,8 +31,8 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found per tuple (state without messages). `None` if outside the boundary.
-    pub firsts: Vec<Option<Number>>,
+    /// The first state found per tuple. `None` if outside the boundary.
+    pub first_states: Vec<Option<Number>>,
     /// `is_noted[step][changes_history]` is true once the step is recorded for the report.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
@@ -46,23 +46,23 @@ impl<'a> Prefix<'a> {
     pub fn new(mut cache: Cache, plan: &'a Plan, distance: Distance<'a>) -> Result<Self, Declined> {
         let [tuple, envelopes] = <[&[Id]; 2]>::from(cache.model.initial()).map(<[Id]>::to_vec);
         let mut moves = Moves::new(locals(&tuple).len());
-        moves.keeps_all = plan.is_declared;
+        moves.keeps_all = plan.has_ignore_network;
         let mut prefix = Self {
             plan,
             distance,
             search: Subsumption::new(&mut cache, moves, (&tuple, &envelopes)),
             steps: Steps::new(cache, plan.crashes_max > 0),
             obligations: Obligations::new(&plan.downs, plan.leads_to),
-            firsts: Vec::new(),
+            first_states: Vec::new(),
             is_noted: Vec::new(),
             witnesses: [None; Mask::BITS as usize],
             witnessed: 0,
             messages_max: 0,
         };
-        // `uses_spent` discards obsolete messages. Only a complete search can verify that this is
-        // sound, and a search with a `distance` heuristic stops early.
-        prefix.steps.uses_spent = prefix.distance.is_none();
-        prefix.judge_tuple(0)?;
+        // Only a complete search can verify that forgetting obsolete messages is sound, and a
+        // search with a `distance` heuristic stops early.
+        prefix.steps.forgets_obsolete = prefix.distance.is_none();
+        prefix.evaluate_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
         Ok(prefix)
     }
@@ -88,10 +88,10 @@ impl<'a> Prefix<'a> {
     fn take(&mut self, parent: &Parent, step: Move) -> Result<(), Declined> {
         let (tuple, is_new) = self.search.propose(&mut self.steps.cache, parent, step);
         if is_new {
-            self.judge_tuple(tuple)?;
+            self.evaluate_tuple(tuple)?;
         }
         let taken = self.steps.step(step.step);
-        if self.firsts[tuple as usize].is_none() {
+        if self.first_states[tuple as usize].is_none() {
             self.steps.note_removed(Mark::Outside, taken.event);
             return Ok(());
         }
@@ -115,25 +115,26 @@ impl<'a> Prefix<'a> {
         self.search.keep(&mut self.steps)
     }
 
-    fn note_witnesses(&mut self, shown: Mask, witness: Witness) {
-        each(shown & !self.witnessed).for_each(|property| self.witnesses[property] = Some(witness));
-        self.witnessed |= shown;
+    fn note_witnesses(&mut self, witnessed: Mask, witness: Witness) {
+        each(witnessed & !self.witnessed)
+            .for_each(|property| self.witnesses[property] = Some(witness));
+        self.witnessed |= witnessed;
     }
 
     /// Evaluates `within_boundary` and the properties on the newly found `self.search.tuple`.
-    fn judge_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
+    fn evaluate_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
-        let (is_within, shown) = cache.judge((&tuple, &[]), &[], !self.witnessed);
+        let (is_within, witnessed) = cache.evaluate((&tuple, &[]), &[], !self.witnessed);
         if let Some(distance) = &mut self.distance {
             self.search.set_distance(distance(cache, &tuple));
         }
         let number = self.search.causes.len() as Number;
-        self.firsts.push(is_within.then_some(number));
-        match (is_within, self.plan.is_declared) {
+        self.first_states.push(is_within.then_some(number));
+        match (is_within, self.plan.has_ignore_network) {
             (true, _) => {
-                let scoped = cache.shown_in_scopes(&[], &tuple);
+                let scoped = cache.witnessed_in_scopes(&[], &tuple);
                 self.obligations.note_tuple(&*cache.model, &tuple, id);
-                self.note_witnesses(shown | scoped, Witness(number, None));
+                self.note_witnesses(witnessed | scoped, Witness(number, None));
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
@@ -146,36 +147,36 @@ impl<'a> Prefix<'a> {
     }
 
     /// Checks that `within_boundary` gives the same result with and without this state's messages.
-    /// With `ignore_network` (`plan.is_declared`), the `ActorModel`'s own properties are tested
-    /// too. In that case the results must also stay the same when actors are marked as crashed.
+    /// With `ignore_network`, the `ActorModel`'s own properties are tested too. In that case the
+    /// results must also stay the same when actors are marked as crashed.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
-        if !self.plan.is_declared && bits::count(network) <= self.messages_max {
+        if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());
         }
         let cache = &mut self.steps.cache;
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
-        if !self.plan.is_declared {
+        if !self.plan.has_ignore_network {
             // Test each new largest network, because `within_boundary` may limit the number of
             // messages. This search cannot respect such a limit, and might never end without it.
             self.messages_max = bits::count(network);
-            let (is_within, _) = cache.model.judge((tuple, &envelopes), &[], 0);
+            let (is_within, _) = cache.model.evaluate((tuple, &envelopes), &[], 0);
             return is_within
                 .then_some(())
                 .ok_or_else(|| Declined::new("`within_boundary` reads the network"));
         }
-        let mut judge = |envelopes: &[Id], down: &[usize]| {
-            Some(cache.judge((tuple, envelopes), down, !self.witnessed)).filter(|it| it.0)
+        let mut evaluate = |envelopes: &[Id], down: &[usize]| {
+            Some(cache.evaluate((tuple, envelopes), down, !self.witnessed)).filter(|it| it.0)
         };
-        let (alone, actors) = (judge(&[], &[]), locals(tuple).len());
-        if judge(&envelopes, &[]) != alone {
+        let (alone, actors) = (evaluate(&[], &[]), locals(tuple).len());
+        if evaluate(&envelopes, &[]) != alone {
             return Err(Declined::new(
                 "a property or the boundary reads the network, despite `ignore_network`",
             ));
         }
         let mut downs =
             (1..=self.plan.crashes_max.min(actors)).flat_map(|size| (0..actors).combinations(size));
-        match downs.all(|down| judge(&[], &down) == alone) {
+        match downs.all(|down| evaluate(&[], &down) == alone) {
             true => Ok(()),
             false => Err(Declined::new(
                 "a property or the boundary depends on which actors are down",

@@ -57,7 +57,7 @@ impl Walk {
                 steps
                     .cache
                     .model
-                    .judge((&walk.tuple, &[]), &[], 0)
+                    .evaluate((&walk.tuple, &[]), &[], 0)
                     .0
                     .then_some(())?;
             }
@@ -148,7 +148,7 @@ impl Prefix<'_> {
         let last = last.map(|id| self.steps.step(id).event);
         let prefix = self.shortened((number, last), &|cache, tuple, target| match last {
             Some((actor, _)) => locals(tuple)[actor] == locals(target)[actor],
-            None => cache.model.judge((tuple, &[]), &[], 1 << index).1 != 0,
+            None => cache.model.evaluate((tuple, &[]), &[], 1 << index).1 != 0,
         });
         Some(Script {
             prefix,

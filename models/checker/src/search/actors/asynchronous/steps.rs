@@ -6,7 +6,7 @@ use foldhash::HashMap;
 use smallvec::{SmallVec, smallvec};
 
 use super::moves::{Space, Step, StepId};
-use crate::search::actors::ids::spent::Spent;
+use crate::search::actors::ids::obsolete::ObsoleteMessages;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input};
 use crate::search::actors::model::Mark;
@@ -17,8 +17,8 @@ pub struct Steps {
     pub all: Vec<Step>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
     histories: HashMap<(Id, StepId), Id>,
-    pub uses_spent: bool,
-    pub spent: Spent,
+    pub forgets_obsolete: bool,
+    pub obsolete: ObsoleteMessages,
     /// The first delivery or random choice that a state bound or `within_boundary` disabled.
     pub disabled: Option<Event>,
 }
@@ -31,8 +31,8 @@ impl Steps {
             all: Vec::new(),
             known: HashMap::default(),
             histories: HashMap::default(),
-            uses_spent: true,
-            spent: Spent::default(),
+            forgets_obsolete: true,
+            obsolete: ObsoleteMessages::default(),
             disabled: None,
         }
     }
@@ -54,7 +54,7 @@ impl Steps {
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
             // Do not mark the step as taken yet, because it may leave the model's boundary.
-            Some(it) if it.local != from => self.spent.note_step(from, event, it.local),
+            Some(it) if it.local != from => self.obsolete.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}
         }
@@ -110,6 +110,6 @@ impl Space for Steps {
     }
 
     fn forgets(&mut self, local: Id, envelope: Id) -> bool {
-        self.uses_spent && self.spent.contains(&self.cache, local, envelope)
+        self.forgets_obsolete && self.obsolete.contains(&self.cache, local, envelope)
     }
 }

@@ -33,14 +33,14 @@ const OLDEST_EVERY: usize = 32;
 /// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
 
-/// The id of a canonical tuple (a state without its messages), in order of discovery.
+/// The id of a canonical tuple, in order of discovery.
 pub type TupleId = u32;
 
 /// A stored state. It stays stored even if a later state subsumes it.
 struct Node {
     tuple: TupleId,
     depth: u32,
-    /// The offset and the length of the state's message set in [`Subsumption::words`].
+    /// The offset and the length of the state's message set in [`Subsumption::message_sets`].
     start: u32,
     length: u32,
     /// True until the state is expanded or subsumed.
@@ -51,7 +51,7 @@ struct Node {
 struct Antichain {
     /// An estimate of how late in a run these states occur. Early states are expanded first, so the
     /// search rarely expands a state that is later subsumed.
-    rank: u32,
+    cost: u32,
     states: SmallVec<[(Summary, Number); 1]>,
 }
 
@@ -87,11 +87,11 @@ pub struct Subsumption {
     nodes: Vec<Node>,
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
-    words: Vec<u32>,
+    message_sets: Vec<u32>,
     /// The depth of each local state or history: the number of changes on the path that first
-    /// reached it. Symmetric values share an entry. `Antichain::rank` is a sum of these depths.
-    ranks: HashMap<u32, u32>,
-    /// The states to expand, lowest `Antichain::rank` first. Ties go to the one with most messages.
+    /// reached it. Symmetric values share an entry. `Antichain::cost` is a sum of these depths.
+    depths: HashMap<u32, u32>,
+    /// The states to expand, lowest `Antichain::cost` first. Ties go to the one with most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     oldest: Number,
     pub expanded: usize,
@@ -127,7 +127,7 @@ impl Subsumption {
     }
 
     /// Computes the successor of `parent` under `step`, which `keep` can then store. Returns the id
-    /// of its tuple (the state without messages), and whether that tuple is new.
+    /// of its tuple, and whether that tuple is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -149,24 +149,24 @@ impl Subsumption {
                 .permute(cache, &self.network, self.least[0], &mut self.image);
             std::mem::swap(&mut self.network, &mut self.image);
         }
-        self.moves.forget_spent(&self.tuple, &mut self.network);
+        self.moves.forget_obsolete(&self.tuple, &mut self.network);
         self.id = self.tuples.intern(&self.tuple);
         let is_new = self.id as usize == self.antichains.len();
         if is_new {
-            let mut rank = |part, old: Id, new: Id| {
-                let old = *self.ranks.entry(cache.orbit(part, old).0).or_insert(0);
+            let mut depth = |part, old: Id, new: Id| {
+                let old = *self.depths.entry(cache.orbit(part, old).0).or_insert(0);
                 *self
-                    .ranks
+                    .depths
                     .entry(cache.orbit(part, new).0)
                     .or_insert(old + 1)
             };
-            let of_history = rank(Part::History, before[HISTORY], tuple[HISTORY]);
+            let of_history = depth(Part::History, before[HISTORY], tuple[HISTORY]);
             let pairs = locals(before).iter().zip(locals(tuple));
-            let rank = pairs.fold(of_history, |sum, (old, new)| {
-                sum + rank(Part::Local, *old, *new)
+            let cost = pairs.fold(of_history, |sum, (old, new)| {
+                sum + depth(Part::Local, *old, *new)
             });
             self.antichains.push(Antichain {
-                rank,
+                cost,
                 states: SmallVec::new(),
             });
         }
@@ -176,13 +176,13 @@ impl Subsumption {
     /// Sets the priority of the state that `propose` last computed. `distance` estimates how far
     /// that state is from an example or a counterexample. Nearer states are expanded first.
     pub fn set_distance(&mut self, distance: u16) {
-        let rank = &mut self.antichains[self.id as usize].rank;
-        *rank = rank.saturating_add(u32::from(distance) << u16::BITS);
+        let cost = &mut self.antichains[self.id as usize].cost;
+        *cost = cost.saturating_add(u32::from(distance) << u16::BITS);
     }
 
     #[inline]
-    fn messages<'a>(words: &'a [u32], node: &Node) -> &'a [u32] {
-        &words[node.start as usize..][..node.length as usize]
+    fn messages<'a>(message_sets: &'a [u32], node: &Node) -> &'a [u32] {
+        &message_sets[node.start as usize..][..node.length as usize]
     }
 
     #[inline]
@@ -210,7 +210,7 @@ impl Subsumption {
                     bits::is_subset(&summary, other)
                         && bits::is_subset(
                             &self.image,
-                            Self::messages(&self.words, &self.nodes[*number as usize]),
+                            Self::messages(&self.message_sets, &self.nodes[*number as usize]),
                         )
                 })
         })
@@ -224,7 +224,7 @@ impl Subsumption {
                 .retain(|(other, number)| {
                     let node = &mut self.nodes[*number as usize];
                     let is_subsumed = bits::is_subset(other, &summary)
-                        && bits::is_subset(Self::messages(&self.words, node), &self.image);
+                        && bits::is_subset(Self::messages(&self.message_sets, node), &self.image);
                     if is_subsumed {
                         self.progress.unique -= 1;
                         self.progress.frontier -= usize::from(std::mem::take(&mut node.is_open));
@@ -247,7 +247,7 @@ impl Subsumption {
         {
             bits::insert_all(
                 &mut self.network,
-                Self::messages(&self.words, &self.nodes[*old as usize]),
+                Self::messages(&self.message_sets, &self.nodes[*old as usize]),
             );
         }
         self.image.clone_from(&self.network);
@@ -267,7 +267,7 @@ impl Subsumption {
         );
         own.states.push((bits::summary(&self.network), number));
         self.queue.push((
-            Reverse(own.rank),
+            Reverse(own.cost),
             bits::count(&self.network),
             Reverse(number),
         ));
@@ -278,11 +278,11 @@ impl Subsumption {
         self.nodes.push(Node {
             tuple: self.id,
             depth,
-            start: self.words.len() as u32,
+            start: self.message_sets.len() as u32,
             length: self.network.len() as u32,
             is_open: true,
         });
-        self.words.extend_from_slice(&self.network);
+        self.message_sets.extend_from_slice(&self.network);
         self.causes.push(self.cause);
         self.progress.unique += 1;
         self.progress.frontier += 1;
@@ -305,7 +305,7 @@ impl Subsumption {
                 self.expanded += 1;
                 (parent.id, parent.tuple) =
                     (node.tuple, Tuple::from_slice(self.tuples.get(node.tuple)));
-                Self::messages(&self.words, node).clone_into(&mut parent.network);
+                Self::messages(&self.message_sets, node).clone_into(&mut parent.network);
                 self.moves
                     .list(space, &parent.tuple, &parent.network, &mut parent.moves);
                 return true;
@@ -316,7 +316,7 @@ impl Subsumption {
 
     /// Whether the storage for states or message sets is about to outgrow its `u32` offsets.
     pub fn is_full(&self) -> bool {
-        self.tuples.is_full() || self.words.len() > (u32::MAX / 2) as usize
+        self.tuples.is_full() || self.message_sets.len() > (u32::MAX / 2) as usize
     }
 
     /// Frees the memory that is needed only to expand further states.
@@ -325,7 +325,7 @@ impl Subsumption {
             self.moves,
             self.antichains,
             self.nodes,
-            self.words,
+            self.message_sets,
             self.queue,
         ) = Default::default();
     }

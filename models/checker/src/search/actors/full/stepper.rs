@@ -126,8 +126,8 @@ impl<'a, A: CheckableActor, C, H: History> ActorStepper<'a, A, C, H> {
     fn drops_and_deliveries(&mut self, state: &[Id], successors: &mut Successors<'_>) {
         let mut previous = None;
         for (at, &envelope) in state.iter().enumerate().skip(self.parts.in_flight) {
-            let rank = self.parts.rank(envelope);
-            if previous.replace(rank) == Some(rank) {
+            let sort_key = self.parts.sort_key(envelope);
+            if previous.replace(sort_key) == Some(sort_key) {
                 continue;
             }
             if self.model.lossy_network == LossyNetwork::Yes {
@@ -274,8 +274,9 @@ impl<A: CheckableActor, C: Sync, H: History> Stepper<ActorModel<A, C, H>>
     ) {
         let ids = candidate_in(&self.candidates, candidate);
         let state = typed(&mut self.typed, &self.parts, ids);
-        let shows = |index: &&usize| is_witness(&self.properties[**index], self.model, state);
-        witnessed.extend(self.open.iter().filter(shows));
+        let is_witnessed =
+            |index: &&usize| is_witness(&self.properties[**index], self.model, state);
+        witnessed.extend(self.open.iter().filter(is_witnessed));
         frontier.push(ids.into());
     }
 

@@ -17,7 +17,9 @@ use crate::search::actors::model::{DELIVERIES_END, PartialSynchrony, State};
 use crate::search::actors::plan::{Plan, mask};
 use crate::search::actors::reduced::guarded;
 use crate::search::actors::stable::Searches;
-use crate::search::actors::verdicts::conclusions::{Conclusions, Facts, Reduced, blank};
+use crate::search::actors::verdicts::conclusions::{
+    Conclusions, Facts, Reduced, empty_exploration,
+};
 use crate::search::actors::verdicts::findings::{Origin, Stabilised};
 use crate::search::actors::verdicts::replay;
 use crate::search::model_stepper::explore_model;
@@ -58,14 +60,14 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
     }
 
     /// Returns the steps from `origin` back to an initial state.
-    fn way_to(&self, origin: Origin) -> Vec<Origin> {
+    fn path_to(&self, origin: Origin) -> Vec<Origin> {
         std::iter::successors(Some(origin), |it| self.origins[it.0 as usize]).collect()
     }
 
     fn run_through(&self, origin: Origin) -> Option<Run<PartialSynchrony<A, C, H>>> {
-        let way = self.way_to(origin);
-        let mut run = Run::of(self.all.get(way.last()?.0).clone());
-        for (_, position) in way.into_iter().rev() {
+        let path = self.path_to(origin);
+        let mut run = Run::of(self.all.get(path.last()?.0).clone());
+        for (_, position) in path.into_iter().rev() {
             let mut actions = Vec::new();
             self.model.actions(run.last(), &mut actions);
             let action = actions.into_iter().nth(position)?;
@@ -84,7 +86,7 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     settings: &Settings<'_>,
     monitor: &Monitor<'_>,
 ) -> Result<Reduced<PartialSynchrony<A, C, H>>, Declined> {
-    let model = &model.without_spent();
+    let model = &model.keeping_obsolete();
     let mut typed = TypedModel::new(model, properties)?;
     let plan = Plan::new((model, properties, parts.2), &mut typed, scopes, settings)?;
     let group = Group::new(model.model.actors.len(), &[]);
@@ -141,7 +143,7 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
         progress.unique += stable.configurations();
         progress.generated += stable.configurations();
     }
-    progress.depth = states.way_to((states.origins.len() as Id - 1, 0)).len();
+    progress.depth = states.path_to((states.origins.len() as Id - 1, 0)).len();
     let mut conclusions = Conclusions {
         parts,
         facts: Facts::default(),
@@ -160,7 +162,7 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
             progress,
             end,
             verdicts,
-            ..blank()
+            ..empty_exploration()
         },
         facts: conclusions.facts,
     })
@@ -191,7 +193,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         ..settings.clone()
     };
     let mut found = match others.is_empty() && settings.depth_max == usize::MAX {
-        true => blank(),
+        true => empty_exploration(),
         false => explore_model(
             (&model.stabilising(has_lifted), &others, fairness),
             None,

@@ -147,13 +147,13 @@ pub trait IdModel: Send {
     fn spans(&mut self, local: Id) -> Vec<(Id, Span)>;
 
     fn is_postponed(&self, timeout: Id) -> bool;
-    fn is_spent(&self, local: Id, envelope: Id) -> bool;
+    fn is_obsolete(&self, local: Id, envelope: Id) -> bool;
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
     /// Evaluates the `open` properties in `state`, with the actors in `down` crashed. Returns
     /// `(within_boundary, the properties for which this state is an example or counterexample)`.
-    fn judge(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
+    fn evaluate(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.
     fn is_refused(&self) -> bool;

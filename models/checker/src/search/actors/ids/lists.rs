@@ -9,8 +9,8 @@ const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 #[derive(Default)]
 pub struct Lists {
     /// All lists, each stored as `[list id, length, items...]` so a lookup reads adjacent memory.
-    words: Vec<Id>,
-    /// The position of each list in `words`.
+    arena: Vec<Id>,
+    /// The position of each list in `arena`.
     starts: Vec<u32>,
     /// The hash and the position of each list. Storing the hash avoids reading lists on a resize.
     table: HashTable<(u32, u32)>,
@@ -26,39 +26,39 @@ fn widened(hash: u32) -> u64 {
     u64::from(hash) << 32 | u64::from(hash)
 }
 
-fn list_at(words: &[Id], start: u32) -> &[Id] {
+fn list_at(arena: &[Id], start: u32) -> &[Id] {
     let start = start as usize;
-    &words[start + 2..][..words[start + 1] as usize]
+    &arena[start + 2..][..arena[start + 1] as usize]
 }
 
 impl Lists {
     #[inline]
     pub fn get(&self, number: u32) -> &[Id] {
-        list_at(&self.words, self.starts[number as usize])
+        list_at(&self.arena, self.starts[number as usize])
     }
 
     pub fn len(&self) -> usize {
         self.starts.len()
     }
 
-    /// Whether the 32-bit positions in `words` are about to run out.
+    /// Whether the 32-bit positions in `arena` are about to run out.
     pub fn is_full(&self) -> bool {
-        self.words.len() > (u32::MAX / 2) as usize
+        self.arena.len() > (u32::MAX / 2) as usize
     }
 
     #[inline]
     pub fn intern(&mut self, list: &[Id]) -> u32 {
         let hash = hash(list);
-        let is_it = |it: &(u32, u32)| it.0 == hash && list_at(&self.words, it.1).iter().eq(list);
+        let is_it = |it: &(u32, u32)| it.0 == hash && list_at(&self.arena, it.1).iter().eq(list);
         if let Some((_, start)) = self.table.find(widened(hash), is_it) {
-            return self.words[*start as usize];
+            return self.arena[*start as usize];
         }
-        let (number, start) = (self.starts.len() as u32, self.words.len() as u32);
+        let (number, start) = (self.starts.len() as u32, self.arena.len() as u32);
         self.table
             .insert_unique(widened(hash), (hash, start), |it| widened(it.0));
         self.starts.push(start);
-        self.words.extend([number, list.len() as Id]);
-        self.words.extend_from_slice(list);
+        self.arena.extend([number, list.len() as Id]);
+        self.arena.extend_from_slice(list);
         number
     }
 }

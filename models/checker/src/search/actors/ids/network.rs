@@ -1,7 +1,7 @@
 //! Defines the layout of a state, and implements Stateright's three networks on interned values.
 //!
 //! A state lists the history variable, the last delivered envelope, each actor's local state, and
-//! the envelopes in flight. The envelopes are sorted by a key, `rank`. In an ordered network, the
+//! the envelopes in flight. The envelopes are sorted by `sort_key`. In an ordered network, the
 //! key is the link, and each link is FIFO. In the other networks, the key is the envelope's hash.
 
 use std::hash::Hash;
@@ -34,9 +34,9 @@ impl Kind {
 
     /// Adds an envelope to the network, which is stored in `state[first..]`.
     #[inline]
-    pub fn send(self, state: &mut Vec<Id>, first: usize, sent: Id, rank: impl Fn(Id) -> u128) {
-        let (in_flight, own) = (&state[first..], rank(sent));
-        let at = in_flight.partition_point(|other| rank(*other) <= own);
+    pub fn send(self, state: &mut Vec<Id>, first: usize, sent: Id, sort_key: impl Fn(Id) -> u128) {
+        let (in_flight, own) = (&state[first..], sort_key(sent));
+        let at = in_flight.partition_point(|other| sort_key(*other) <= own);
         if self != Self::Duplicating || in_flight[..at].last() != Some(&sent) {
             state.insert(first + at, sent);
         }

@@ -102,7 +102,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
     }
 
     #[inline]
-    pub fn rank(&self, envelope: Id) -> u128 {
+    pub fn sort_key(&self, envelope: Id) -> u128 {
         match self.network {
             Kind::Ordered => {
                 let Envelope { src, dst, .. } = self.envelopes.get(envelope);
@@ -114,7 +114,7 @@ impl<A: Actor, H: History> Mirrors<A, H> {
 
     #[inline]
     pub fn send(&self, state: &mut Vec<Id>, envelope: Id) {
-        (self.network).send(state, self.in_flight, envelope, |it| self.rank(it));
+        (self.network).send(state, self.in_flight, envelope, |it| self.sort_key(it));
     }
 
     /// Lists the messages in flight, including duplicates. Avoids Stateright's `iter_all`, which

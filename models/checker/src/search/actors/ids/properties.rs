@@ -85,12 +85,12 @@ impl Views {
     }
 }
 
-fn shown(clauses: &[(Mask, Clause)], shows: impl Fn(usize, &Clause) -> bool) -> Mask {
-    let shown = clauses
+fn witnessed(clauses: &[(Mask, Clause)], is_witness: impl Fn(usize, &Clause) -> bool) -> Mask {
+    let witnessed = clauses
         .iter()
         .enumerate()
-        .filter(|(at, it)| shows(*at, &it.1));
-    shown.fold(0, |all, (_, it)| all | it.0)
+        .filter(|(at, it)| is_witness(*at, &it.1));
+    witnessed.fold(0, |all, (_, it)| all | it.0)
 }
 
 impl Cache {
@@ -136,15 +136,15 @@ impl Cache {
         *at(&mut self.views.of_locals, local)[1].insert(self.views.classes.intern(&images))
     }
 
-    pub(super) fn shown_by_history(&mut self, history: Id) -> Mask {
+    pub(super) fn witnessed_by_history(&mut self, history: Id) -> Mask {
         at(&mut self.views.histories, history).unwrap_or_else(|| {
-            let shown = self.invariantly(&|cache, by| {
+            let witnessed = self.invariantly(&|cache, by| {
                 let image = cache.image(Part::History, history, by);
-                shown(&cache.views.of_history, |_, it| {
+                witnessed(&cache.views.of_history, |_, it| {
                     it.is_shown_by(&[], cache.model.history(image))
                 })
             });
-            *at(&mut self.views.histories, history).insert(shown)
+            *at(&mut self.views.histories, history).insert(witnessed)
         })
     }
 
@@ -152,58 +152,58 @@ impl Cache {
         self.invariantly(&|cache, by| {
             let image = cache.image(Part::History, history, by);
             let (views, history) = (cache.views.of(class, by), cache.model.history(image));
-            shown(&cache.views.of_actors, |at, it| {
-                matches!(it, Clause::Actor(_, shows) if shows(views[at].as_any(), history))
+            witnessed(&cache.views.of_actors, |at, it| {
+                matches!(it, Clause::Actor(_, is_witness) if is_witness(views[at].as_any(), history))
             })
         })
     }
 
-    fn shown_by_actor(&mut self, key: (Class, Id)) -> Mask {
+    fn witnessed_by_actor(&mut self, key: (Class, Id)) -> Mask {
         self.views.actors.get(&key).copied().unwrap_or_else(|| {
-            let shown = self.evaluate_actor(key);
-            *self.views.actors.entry(key).or_insert(shown)
+            let witnessed = self.evaluate_actor(key);
+            *self.views.actors.entry(key).or_insert(witnessed)
         })
     }
 
-    pub(super) fn shown_by_pair(&mut self, one: Class, other: Class) -> Mask {
+    pub(super) fn witnessed_by_pair(&mut self, one: Class, other: Class) -> Mask {
         let key = (one.min(other), one.max(other));
         self.views.pairs.get(&key).copied().unwrap_or_else(|| {
-            let shown = self.invariantly(&|Self { views, .. }, by| {
-                shown(&views.of_actors, |at, it| {
+            let witnessed = self.invariantly(&|Self { views, .. }, by| {
+                witnessed(&views.of_actors, |at, it| {
                     let [one, other] = [one, other].map(|it| views.of(it, by)[at].as_any());
-                    matches!(it, Clause::Pair(_, shows) if shows(one, other) || shows(other, one))
+                    matches!(it, Clause::Pair(_, is_witness) if is_witness(one, other) || is_witness(other, one))
                 })
             });
-            *self.views.pairs.entry(key).or_insert(shown)
+            *self.views.pairs.entry(key).or_insert(witnessed)
         })
     }
 
-    fn shown_jointly(&mut self, tuple: &[Id]) -> Mask {
+    fn witnessed_jointly(&mut self, tuple: &[Id]) -> Mask {
         let key = (
             Tuple::from_iter(locals(tuple).iter().map(|it| self.class(*it))),
             tuple[HISTORY],
         );
         self.views.joint.get(&key).copied().unwrap_or_else(|| {
-            let shown = self.invariantly(&|cache, by| {
+            let witnessed = self.invariantly(&|cache, by| {
                 let image = cache.tuple_image(tuple, by);
                 let states = Vec::from_iter(locals(&image).iter().map(|it| cache.model.state(*it)));
-                shown(&cache.views.of_actors, |_, it| {
+                witnessed(&cache.views.of_actors, |_, it| {
                     matches!(it, Clause::Joint(..))
                         && it.is_shown_by(&states, cache.model.history(image[HISTORY]))
                 })
             });
-            *self.views.joint.entry(key).or_insert(shown)
+            *self.views.joint.entry(key).or_insert(witnessed)
         })
     }
 
     pub(super) fn satisfied(&mut self, key @ (class, clause): (Class, usize)) -> Mask {
         self.views.satisfied.get(&key).copied().unwrap_or_else(|| {
-            let shown = self.invariantly(&|Self { views, .. }, by| {
-                shown(&views.of_actors, |at, _| {
+            let witnessed = self.invariantly(&|Self { views, .. }, by| {
+                witnessed(&views.of_actors, |at, _| {
                     at == clause && *views.of(class, by)[at].revealed()
                 })
             });
-            *self.views.satisfied.entry(key).or_insert(shown)
+            *self.views.satisfied.entry(key).or_insert(witnessed)
         })
     }
 
@@ -212,14 +212,14 @@ impl Cache {
     ///
     /// A clause may be skipped if its arguments are the same as in the predecessor `before`. Pass
     /// an empty `before` to evaluate every clause.
-    pub fn shown_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
-        let (history, mut shown) = (tuple[HISTORY], 0);
+    pub fn witnessed_in_scopes(&mut self, before: &[Id], tuple: &[Id]) -> Mask {
+        let (history, mut witnessed) = (tuple[HISTORY], 0);
         let is_new_history = before.get(HISTORY) != Some(&history);
         if is_new_history {
-            shown |= self.shown_by_history(history);
+            witnessed |= self.witnessed_by_history(history);
         }
         if self.views.of_actors.is_empty() {
-            return shown;
+            return witnessed;
         }
         let mut has_changed = false;
         for (actor, &local) in locals(tuple).iter().enumerate() {
@@ -230,39 +230,39 @@ impl Cache {
             let is_new = before.is_empty() || self.class(locals(before)[actor]) != class;
             if is_new || is_new_history {
                 has_changed = true;
-                shown |= self.shown_by_actor((class, history));
+                witnessed |= self.witnessed_by_actor((class, history));
             }
             for other in (0..locals(tuple).len()).filter(|it| is_new && *it != actor) {
                 let other = self.class(locals(tuple)[other]);
-                shown |= self.shown_by_pair(class, other);
+                witnessed |= self.witnessed_by_pair(class, other);
             }
         }
         for clause in (0..self.views.of_actors.len()).filter(|_| has_changed) {
             if let (_, Clause::Joint(..)) = self.views.of_actors[clause] {
-                shown |= self.shown_jointly(tuple);
+                witnessed |= self.witnessed_jointly(tuple);
             }
             if let (property, Clause::Every(_)) = self.views.of_actors[clause] {
                 let is_satisfied = |local: &Id| {
                     let class = self.class(*local);
                     self.satisfied((class, clause)) != 0
                 };
-                shown |= property * Mask::from(locals(tuple).iter().all(is_satisfied));
+                witnessed |= property * Mask::from(locals(tuple).iter().all(is_satisfied));
             }
         }
-        shown
+        witnessed
     }
 
     /// Evaluates the properties in `open` that read whole states. Returns whether the state is
     /// within the model's boundary, and the properties for which it is an example or
     /// counterexample.
-    pub fn judge(
+    pub fn evaluate(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
         down: &[usize],
         open: Mask,
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
-        let own = self.model.judge((tuple, envelopes), down, open);
+        let own = self.model.evaluate((tuple, envelopes), down, open);
         // If there is no property to evaluate, check symmetry only for states outside the boundary
         // (`!own.0`). At worst, the search then covers extra states, which the boundary excludes.
         if open == 0 && own.0 {
@@ -280,7 +280,7 @@ impl Cache {
             );
             let down = Vec::from_iter(down.iter().map(|it| self.group.actor(*it, by)));
             let image = self.tuple_image(tuple, by);
-            let theirs = self.model.judge((&image, &envelopes), &down, open);
+            let theirs = self.model.evaluate((&image, &envelopes), &down, open);
             self.refute_properties(own.1 ^ theirs.1, &self.properties.names);
             if own.0 != theirs.0 {
                 self.group
@@ -303,11 +303,11 @@ impl Cache {
     }
 
     /// Fills in `outcome.violated`. `from` is the actor's state before the step.
-    pub(super) fn judged_step(&self, from: Id, outcome: Outcome) -> Outcome {
+    pub(super) fn evaluate_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
-        let violated = shown(
+        let violated = witnessed(
             &self.properties.clauses,
-            |_, it| matches!(it, Clause::Step(shows) if outcome.changes_state && shows(before, after)),
+            |_, it| matches!(it, Clause::Step(is_witness) if outcome.changes_state && is_witness(before, after)),
         );
         Outcome {
             violated,

@@ -131,45 +131,46 @@ impl Cache {
     /// `tuple` represents many global states: the product of a set of histories and one set of
     /// states per actor. Returns the properties that have an example or a counterexample in that
     /// product. Ignores `Clause::Joint`, which reads all actors at once.
-    pub fn shown_by_members(&mut self, tuple: &[Id]) -> Mask {
+    pub fn witnessed_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],
             Tuple::from_iter(locals(tuple).iter().map(|it| self.class_list(*it))),
         );
         let classes = |cache: &Self, list| Tuple::from_slice(cache.sets.classes.get(list));
-        let mut shown = self
+        let mut witnessed = self
             .sets
             .histories
             .get(&history)
             .copied()
             .unwrap_or_else(|| {
-                let shown = self
+                let witnessed = self
                     .members(history)
                     .iter()
-                    .fold(0, |all, it| all | self.shown_by_history(*it));
-                *self.sets.histories.entry(history).or_insert(shown)
+                    .fold(0, |all, it| all | self.witnessed_by_history(*it));
+                *self.sets.histories.entry(history).or_insert(witnessed)
             });
         for (at, &one) in lists.iter().enumerate() {
-            shown |= self
+            witnessed |= self
                 .sets
                 .actors
                 .get(&(one, history))
                 .copied()
                 .unwrap_or_else(|| {
                     let choices = iproduct!(classes(self, one), self.members(history).to_vec());
-                    let shown = choices.fold(0, |all, it| all | self.evaluate_actor(it));
-                    *self.sets.actors.entry((one, history)).or_insert(shown)
+                    let witnessed = choices.fold(0, |all, it| all | self.evaluate_actor(it));
+                    *self.sets.actors.entry((one, history)).or_insert(witnessed)
                 });
             for &other in &lists[..at] {
-                shown |= self
+                witnessed |= self
                     .sets
                     .pairs
                     .get(&(one, other))
                     .copied()
                     .unwrap_or_else(|| {
                         let choices = iproduct!(classes(self, one), classes(self, other));
-                        let shown = choices.fold(0, |all, it| all | self.shown_by_pair(it.0, it.1));
-                        *self.sets.pairs.entry((one, other)).or_insert(shown)
+                        let witnessed =
+                            choices.fold(0, |all, it| all | self.witnessed_by_pair(it.0, it.1));
+                        *self.sets.pairs.entry((one, other)).or_insert(witnessed)
                     });
             }
         }
@@ -180,8 +181,8 @@ impl Cache {
                     .iter()
                     .any(|it| self.satisfied((*it, clause)) != 0)
             };
-            shown |= property * Mask::from(lists.iter().all(may_satisfy));
+            witnessed |= property * Mask::from(lists.iter().all(may_satisfy));
         }
-        shown
+        witnessed
     }
 }

@@ -5,7 +5,7 @@
 //! * **Condition:** permuting actors is a group action that commutes with every model function.
 //! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
 //!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
-//!   states. `Spent::check` covers the predicate that declares messages obsolete.
+//!   states. `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -221,7 +221,10 @@ impl Cache {
             );
             let at = all.iter().position(|it| it.0 == key).unwrap_or_else(|| {
                 let outcome = self.model.step(key.0, key.1);
-                all.push((key, outcome.map(|it| Arc::new(self.judged_step(key.0, it)))));
+                all.push((
+                    key,
+                    outcome.map(|it| Arc::new(self.evaluate_step(key.0, it))),
+                ));
                 all.len() - 1
             });
             let mut image = |at: usize, by| all[at].1.as_ref().map(|it| self.outcome_image(it, by));

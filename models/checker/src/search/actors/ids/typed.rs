@@ -86,14 +86,14 @@ impl<A: Actor, H: History> Typed<A, H> {
     fn edit_network(&mut self, parts: &Mirrors<A, H>, ids: &[Id]) {
         let (old, new) = (&self.ids[parts.in_flight..], &ids[parts.in_flight..]);
         let envelope = |id: Id| parts.envelopes.get(id);
-        let same_rank = |a: &Id, b: &Id| {
-            a == b || parts.network == Kind::Ordered && parts.rank(*a) == parts.rank(*b)
+        let same_key = |a: &Id, b: &Id| {
+            a == b || parts.network == Kind::Ordered && parts.sort_key(*a) == parts.sort_key(*b)
         };
-        let ranks = (old.chunk_by(same_rank)).merge_join_by(new.chunk_by(same_rank), |a, b| {
-            parts.rank(a[0]).cmp(&parts.rank(b[0]))
+        let groups = (old.chunk_by(same_key)).merge_join_by(new.chunk_by(same_key), |a, b| {
+            parts.sort_key(a[0]).cmp(&parts.sort_key(b[0]))
         });
-        for rank in ranks {
-            let (first, copies): (_, &[Id]) = match rank {
+        for group in groups {
+            let (first, copies): (_, &[Id]) = match group {
                 EitherOrBoth::Both(old, new) if old.iter().eq(new) => continue,
                 EitherOrBoth::Both(_, new) | EitherOrBoth::Right(new) => (envelope(new[0]), new),
                 EitherOrBoth::Left(old) => (envelope(old[0]), &[]),

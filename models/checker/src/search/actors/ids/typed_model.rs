@@ -34,7 +34,7 @@ pub struct TypedModel<A: CheckableActor, C, H: History> {
     properties: Vec<Property<PartialSynchrony<A, C, H>>>,
     parts: Mirrors<A, H>,
     /// A reusable decoded state, for properties that may read any part of the state.
-    judged: Option<Typed<A, H>>,
+    evaluated: Option<Typed<A, H>>,
     initial: (Vec<Id>, Vec<Id>),
 }
 
@@ -99,7 +99,7 @@ impl<A: CheckableActor, C, H: History> TypedModel<A, C, H> {
                 Kind::Duplicating,
                 model.model.actors.len(),
             ),
-            judged: None,
+            evaluated: None,
             initial: Default::default(),
         };
         typed.initial = typed.ids_of(&state);
@@ -219,7 +219,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
             model: self.model.clone(),
             properties: self.properties.clone(),
             parts: self.parts.clone(),
-            judged: None,
+            evaluated: None,
             initial: self.initial.clone(),
         })
     }
@@ -426,12 +426,12 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
         self.model.is_postponed(self.timer(timeout).1)
     }
 
-    fn is_spent(&self, local: Id, envelope: Id) -> bool {
+    fn is_obsolete(&self, local: Id, envelope: Id) -> bool {
         let (local, envelope) = (
             self.parts.locals.get(local),
             self.parts.envelopes.get(envelope),
         );
-        (self.model.spent.iter()).any(|is_spent| is_spent(&local.state, &envelope.msg))
+        (self.model.obsolete.iter()).any(|is_obsolete| is_obsolete(&local.state, &envelope.msg))
     }
 
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool> {
@@ -451,7 +451,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
         goals
     }
 
-    fn judge(
+    fn evaluate(
         &mut self,
         (tuple, envelopes): (&[Id], &[Id]),
         down: &[usize],
@@ -461,30 +461,30 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> IdModel
             model,
             properties,
             parts,
-            judged,
+            evaluated,
             ..
         } = self;
         let mut ids = tuple.to_vec();
         ids[HISTORY + 1..LOCALS].fill(NONE);
         envelopes.iter().for_each(|id| parts.send(&mut ids, *id));
-        let judge = |actors| {
+        let evaluate = |actors| {
             let state: State<A, H> = PartialSynchrony::<A, C, H>::unstable(actors);
-            let shown =
+            let witnessed =
                 each(open).filter(|it| properties[*it].condition.is_shown_by(model, &state));
-            let shown = shown.map(|index| 1 << index).sum();
+            let witnessed = witnessed.map(|index| 1 << index).sum();
             let is_within = Model::within_boundary(&*model.model, &state.actors);
-            (state.actors, (is_within, shown))
+            (state.actors, (is_within, witnessed))
         };
-        let judged = judged.get_or_insert_with(|| Typed::new(parts, &ids, Kind::Duplicating));
+        let evaluated = evaluated.get_or_insert_with(|| Typed::new(parts, &ids, Kind::Duplicating));
         if down.is_empty() {
-            return judged.lend(parts, &ids, judge);
+            return evaluated.lend(parts, &ids, evaluate);
         }
         let crashed = down
             .iter()
-            .try_fold(judged.of(parts, &ids).clone(), |actors, actor| {
+            .try_fold(evaluated.of(parts, &ids).clone(), |actors, actor| {
                 (model.model).next_state(&actors, ActorModelAction::Crash((*actor).into()))
             });
-        judge(crashed.expect("a crash is always a step")).1
+        evaluate(crashed.expect("a crash is always a step")).1
     }
 
     fn is_refused(&self) -> bool {

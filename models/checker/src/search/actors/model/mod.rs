@@ -39,7 +39,7 @@ pub use timed::waits;
 use types::{Action, CheckableActor, History, Host};
 
 type OnValue<T> = Arc<dyn Fn(&T) -> bool + Send + Sync>;
-type IsSpent<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
+type IsObsolete<A> = Arc<dyn Fn(&<A as Actor>::State, &<A as Actor>::Msg) -> bool + Send + Sync>;
 type NewHost<A> = Arc<dyn Fn(&A) -> Box<dyn Host<A>> + Send + Sync>;
 type IsDue<A> = Arc<dyn Fn(&Running<'_, A>, Id, &<A as Actor>::Timer) -> bool + Send + Sync>;
 
@@ -54,7 +54,7 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Named predicates on timers. A matching timer cannot fire before stabilisation.
     pub(crate) postponed: Vec<(&'static str, OnValue<A::Timer>)>,
     pub(crate) due: Vec<IsDue<A>>,
-    pub(crate) spent: Vec<IsSpent<A>>,
+    pub(crate) obsolete: Vec<IsObsolete<A>>,
     /// The sets of symmetric actors. The sets are sorted and disjoint.
     pub(crate) interchangeable: Vec<(Vec<usize>, Renaming<A, H>)>,
     /// The safety properties that are checked both before and after stabilisation.
@@ -164,7 +164,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
             bounds: Vec::new(),
             postponed: Vec::new(),
             due: Vec::new(),
-            spent: Vec::new(),
+            obsolete: Vec::new(),
             interchangeable: Vec::new(),
             throughout: Vec::new(),
             tally: Arc::default(),
@@ -205,9 +205,9 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    pub(super) fn without_spent(&self) -> Self {
+    pub(super) fn keeping_obsolete(&self) -> Self {
         Self {
-            spent: Vec::new(),
+            obsolete: Vec::new(),
             ..self.clone()
         }
     }

@@ -49,8 +49,8 @@ pub enum Clause {
 }
 
 impl Clause {
-    pub fn step<S: 'static>(shows: impl Fn(&S, &S) -> bool + Send + Sync + 'static) -> Self {
-        Self::Step(relation(shows))
+    pub fn step<S: 'static>(is_witness: impl Fn(&S, &S) -> bool + Send + Sync + 'static) -> Self {
+        Self::Step(relation(is_witness))
     }
 
     pub fn view(&self, state: &dyn Any) -> Option<ErasedState> {
@@ -67,13 +67,13 @@ impl Clause {
     pub fn is_shown_by(&self, states: &[&dyn Any], history: &dyn Any) -> bool {
         let mut views = states.iter().filter_map(|it| self.view(*it));
         match self {
-            Self::History(shows) => shows(history),
-            Self::Actor(_, shows) => views.any(|it| shows(it.as_any(), history)),
-            Self::Pair(_, shows) => {
-                (views.permutations(2)).any(|it| shows(it[0].as_any(), it[1].as_any()))
+            Self::History(is_witness) => is_witness(history),
+            Self::Actor(_, is_witness) => views.any(|it| is_witness(it.as_any(), history)),
+            Self::Pair(_, is_witness) => {
+                (views.permutations(2)).any(|it| is_witness(it[0].as_any(), it[1].as_any()))
             }
             Self::Every(_) => views.all(|it| *it.revealed()),
-            Self::Joint(_, shows) => shows(&views.collect_vec(), history),
+            Self::Joint(_, is_witness) => is_witness(&views.collect_vec(), history),
             Self::Step(_) => false,
         }
     }
@@ -198,7 +198,7 @@ pub struct Scopes {
     pub clauses: Vec<(&'static str, Clause)>,
     /// True if the user has declared, with `ignore_network`, that neither `within_boundary` nor the
     /// properties read the network.
-    pub is_declared: bool,
+    pub has_ignore_network: bool,
     /// The properties that are exempt from `ignore_network`, such as "no deadlock".
     pub reads_network: Vec<&'static str>,
     /// Set if the user requested a search that explores one round (term or ballot) at a time.
@@ -207,6 +207,6 @@ pub struct Scopes {
 
 impl Scopes {
     pub fn ignores_network(&self, name: &'static str) -> bool {
-        self.typed.contains(&name) || self.is_declared && !self.reads_network.contains(&name)
+        self.typed.contains(&name) || self.has_ignore_network && !self.reads_network.contains(&name)
     }
 }

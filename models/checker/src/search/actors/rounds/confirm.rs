@@ -10,7 +10,7 @@ use foldhash::HashMap;
 use itertools::Itertools;
 
 use super::keys::{Keys, map_tuple};
-use super::start::StartSearch;
+use super::round_search::RoundSearch;
 use super::steps::RoundSteps;
 use super::worker::Worker;
 use crate::search::actors::Declined;
@@ -37,15 +37,15 @@ pub enum Target<'a> {
     Property(usize),
 }
 
-/// `(distance, Some((step, is_pooled)))`: a state's distance from the target, and the next step
-/// towards the target. `is_pooled` is true if `step` delivers a message from another round.
-type Way = (u16, Option<(Step, bool)>);
+/// `(distance, Some((step, is_cross_round)))`: a state's distance from the target, and the next
+/// step towards the target.
+type NextHop = (u16, Option<(Step, bool)>);
 
 /// The paths to an unconfirmed example or counterexample. `rounds` lists the last round first. For
 /// each round, it maps a state's [`signature`] to that state's distance and next step.
 #[derive(Default)]
 pub struct Guide {
-    rounds: Vec<(Round, HashMap<Tuple, Way>)>,
+    rounds: Vec<(Round, HashMap<Tuple, NextHop>)>,
     farthest: u16,
 }
 
@@ -68,7 +68,7 @@ impl Guide {
     pub fn add(
         &mut self,
         steps: &mut RoundSteps<'_>,
-        mut own: StartSearch,
+        mut own: RoundSearch,
         target: &Target<'_>,
         monitor: &Monitor<'_>,
     ) -> Result<(), Declined> {
@@ -91,7 +91,7 @@ impl Guide {
             }
             Target::Property(index) => (Vec::new(), 1 << index),
         };
-        let (mut sources, mut queue, mut judged) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
+        let (mut sources, mut queue, mut evaluated) = (Vec::<Vec<_>>::new(), VecDeque::new(), 0);
         let mut expansions_max = usize::MAX;
         while own.search.expanded < expansions_max && own.expand(steps)? {
             if own.search.expanded.is_multiple_of(CHUNK) && monitor.limit(0, 0).is_some() {
@@ -105,9 +105,9 @@ impl Guide {
             }
             let (Worker { cache, keys, .. }, count) =
                 (&mut *steps.worker, own.search.tuples.len() as u32);
-            for id in std::mem::replace(&mut judged, count)..count {
+            for id in std::mem::replace(&mut evaluated, count)..count {
                 let tuple = own.search.tuples.get(id);
-                if cache.shown_by_members(tuple) & property != 0
+                if cache.witnessed_by_members(tuple) & property != 0
                     || wanted.contains(&keys.of_tuple(cache, tuple))
                 {
                     queue.push_back((id, self.farthest, None));
@@ -119,14 +119,14 @@ impl Guide {
                 expansions_max = expansions_max.min(2 * own.search.expanded + CHUNK);
             }
         }
-        let (mut ways, mut is_seen) = (HashMap::default(), Vec::new());
+        let (mut hops, mut is_seen) = (HashMap::default(), Vec::new());
         while let Some((id, distance, step)) = queue.pop_front() {
             if std::mem::replace(at(&mut is_seen, id), true) {
                 continue;
             }
-            let step = step.map(|it| (steps.step(it).clone(), steps.is_pooled(it)));
+            let step = step.map(|it| (steps.step(it).clone(), steps.is_cross_round(it)));
             let Worker { cache, keys, .. } = &mut *steps.worker;
-            ways.entry(signature(
+            hops.entry(signature(
                 cache,
                 keys,
                 steps.round,
@@ -140,7 +140,7 @@ impl Guide {
                     .map(|it| (it.0, self.farthest, Some(it.1))),
             );
         }
-        self.rounds.push((steps.round, ways));
+        self.rounds.push((steps.round, hops));
         Ok(())
     }
 
@@ -152,16 +152,16 @@ impl Guide {
         (plan, monitor): (&Plan, &Monitor<'_>),
         property: usize,
     ) -> Result<Result<Script, String>, Declined> {
-        let (Worker { cache, keys, .. }, mut nearest) = (worker, None::<(&Way, Tuple)>);
+        let (Worker { cache, keys, .. }, mut nearest) = (worker, None::<(&NextHop, Tuple)>);
         let mut distance = |cache: &mut Cache, tuple: &[Id]| {
-            let way = self
+            let hop = self
                 .rounds
                 .iter()
-                .find_map(|(round, ways)| ways.get(&signature(cache, keys, *round, tuple)));
-            if let Some(way) = way.filter(|way| nearest.as_ref().is_none_or(|it| way.0 < it.0.0)) {
-                nearest = Some((way, tuple.into()));
+                .find_map(|(round, hops)| hops.get(&signature(cache, keys, *round, tuple)));
+            if let Some(hop) = hop.filter(|hop| nearest.as_ref().is_none_or(|it| hop.0 < it.0.0)) {
+                nearest = Some((hop, tuple.into()));
             }
-            way.map_or(u16::MAX, |it| it.0)
+            hop.map_or(u16::MAX, |it| it.0)
         };
         let mut prefix = Prefix::new(cache.fork(Mask::MAX), plan, Some(&mut distance))?;
         for _ in (0..CHUNKS_MAX).take_while(|_| monitor.limit(0, 0).is_none()) {
@@ -175,12 +175,12 @@ impl Guide {
         }
         cache.update();
         Ok(Err(match nearest {
-            Some(((_, Some((step, is_pooled))), _)) => {
+            Some(((_, Some((step, is_cross_round))), _)) => {
                 let (event, key) = (
                     cache.model.describe(step.event),
                     keys.describe(cache, Part::Local, step.from),
                 );
-                match is_pooled {
+                match is_cross_round {
                     true => format!("It needs this message from another round: {event}."),
                     false => format!("It needs {event} in another state that has the key {key}."),
                 }

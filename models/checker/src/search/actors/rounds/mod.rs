@@ -10,15 +10,15 @@
 //!   keys (checked in `keys`).
 //!
 //! A round begins in a *start state*: one key for each actor and one for the history. The module
-//! `start` explores one round from there. Each combination of keys reached is a start state of the
-//! next round. The module `pass` loops over the rounds, and `confirm` finds real runs.
+//! `round_search` explores one round from there. Each combination of keys reached is a start state
+//! of the next round. The module `pass` loops over the rounds, and `confirm` finds real runs.
 
 mod confirm;
 mod keys;
 mod pass;
 mod pool;
 mod recording;
-mod start;
+mod round_search;
 mod steps;
 mod worker;
 

@@ -10,7 +10,7 @@ use super::confirm::{Guide, Target};
 use super::keys::map_tuple;
 use super::pool::Pool;
 use super::recording::Recorder;
-use super::start::StartSearch;
+use super::round_search::RoundSearch;
 use super::steps::RoundSteps;
 use super::worker::Worker;
 use crate::properties::{End, Progress};
@@ -98,10 +98,10 @@ impl Traced {
     }
 }
 
-/// The messages (`pool`), start states and end states of one round.
+/// The messages, start states and end states of one round.
 struct Layer {
     round: Round,
-    pool: Vec<Vec<Id>>,
+    cross_round_messages: Vec<Vec<Id>>,
     starts: Traced,
     /// The states reached, reduced to the parts that later rounds can observe.
     ends: Traced,
@@ -290,7 +290,7 @@ impl<'a> Pass<'a> {
         }
         Layer {
             round,
-            pool: self.pool.messages_for(cache, round),
+            cross_round_messages: self.pool.messages_for(cache, round),
             starts,
             ends: Traced::default(),
         }
@@ -304,11 +304,14 @@ impl<'a> Pass<'a> {
         layer: &mut Layer,
     ) -> Result<Option<End>, Declined> {
         let (round, total, mut done) = (layer.round, layer.starts.parents.len(), 0);
-        let mut all = Vec::from_iter(
-            workers
-                .iter_mut()
-                .map(|it| RoundSteps::new(it, round, &layer.pool, self.recorder.clone())),
-        );
+        let mut all = Vec::from_iter(workers.iter_mut().map(|it| {
+            RoundSteps::new(
+                it,
+                round,
+                &layer.cross_round_messages,
+                self.recorder.clone(),
+            )
+        }));
         self.suspects.fill(0);
         while done < total {
             self.monitor.enter(
@@ -364,7 +367,7 @@ impl<'a> Pass<'a> {
             (self.monitor, self.merges, AtomicUsize::new(usize::MAX));
         map_chunks(all, (&batch.collect_vec(), 1), |steps, index| {
             let (mut own, mut limit) = (
-                StartSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?,
+                RoundSearch::new(steps, starts.tuples.get(index[0] as u32), merges)?,
                 None,
             );
             while own.suspected & urgent == 0
@@ -436,10 +439,14 @@ impl<'a> Pass<'a> {
         }
         let (mut guide, mut target) = (Guide::default(), Target::Property(property));
         for layer in self.layers.iter().chain([last]).rev() {
-            let mut steps =
-                RoundSteps::new(self.own, layer.round, &layer.pool, self.recorder.clone());
+            let mut steps = RoundSteps::new(
+                self.own,
+                layer.round,
+                &layer.cross_round_messages,
+                self.recorder.clone(),
+            );
             let tuple = layer.starts.tuples.get(start as u32);
-            let search = StartSearch::new(&mut steps, tuple, self.merges)?;
+            let search = RoundSearch::new(&mut steps, tuple, self.merges)?;
             guide.add(&mut steps, search, &target, self.monitor)?;
             (target, start) = (Target::Start(tuple), layer.starts.parents[start]);
         }

@@ -25,7 +25,7 @@ enum Sent {
 }
 
 impl Sent {
-    fn is_pooled_in(self, round: Round) -> bool {
+    fn is_outside(self, round: Round) -> bool {
         self != Self::Never && self != Self::Only(round)
     }
 }
@@ -60,7 +60,7 @@ impl Pool {
     pub fn add_message(&mut self, cache: &mut Cache, envelope: Id, round: Option<Round>) {
         let [before, old] = *self.messages.get(&envelope).unwrap_or(&[Sent::Never; 2]);
         let new = round
-            .filter(|it| !old.is_pooled_in(*it))
+            .filter(|it| !old.is_outside(*it))
             .map_or(Sent::Many, Sent::Only);
         let images = cache.group.all().take_while(|_| new != old);
         self.messages
@@ -93,7 +93,7 @@ impl Pool {
 
     /// Returns, for each receiver, the messages that were sent in rounds other than `round`.
     pub fn messages_for(&self, cache: &Cache, round: Round) -> Vec<Vec<Id>> {
-        self.by_receiver(cache, |[_, now]| now.is_pooled_in(round))
+        self.by_receiver(cache, |[_, now]| now.is_outside(round))
     }
 
     /// Returns the rounds in which a new step has become possible, omitting the round `searched`.
@@ -139,7 +139,7 @@ impl Pool {
                     };
                     let [was_possible, is_possible] = match input {
                         Input::Deliver(envelope) => {
-                            self.messages[&envelope].map(|it| it.is_pooled_in(round))
+                            self.messages[&envelope].map(|it| it.is_outside(round))
                         }
                         _ => [true; 2],
                     };

@@ -1,8 +1,8 @@
 //! Checks that sorting a run's steps by round (term or ballot) preserves Stateright's `history`.
 //!
-//! A `Record` is one call of `record_msg_in` or `record_msg_out`. A record is *inert* if it changes
+//! A `Record` is one call of `record_msg_in` or `record_msg_out`. A record is a no-op if it changes
 //! none of the histories reached so far. If a record leaves the initial history unchanged, the
-//! search guesses that the record is inert. After a wrong guess, the round is searched again.
+//! search guesses that the record is a no-op. After a wrong guess, the round is searched again.
 //!
 //! Suppose that the run `A B` is sorted, and that with one more step `e`, `A B e` sorts to `A e B`.
 //! Sorting preserves the history if `e` commutes with each step `f` of `B`. The search reaches the
@@ -33,7 +33,7 @@ pub type Effect = SmallVec<[Record; 2]>;
 #[derive(Clone, Default)]
 pub struct Recorder {
     /// Whether each `Record` is assumed to be a no-op. Symmetric records have the same flag.
-    is_inert: HashMap<Record, bool>,
+    is_no_op: HashMap<Record, bool>,
     /// The lowest and the highest round in which each `Effect` occurred.
     effects: HashMap<Effect, (Round, Round)>,
 }
@@ -46,26 +46,26 @@ fn image(cache: &mut Cache, record: Record, by: Permutation) -> Record {
 }
 
 impl Recorder {
-    fn set_inert(&mut self, cache: &mut Cache, record: Record, is_inert: bool) -> bool {
-        self.is_inert.extend(
+    fn set_no_op(&mut self, cache: &mut Cache, record: Record, is_no_op: bool) -> bool {
+        self.is_no_op.extend(
             cache
                 .group
                 .all()
-                .map(|by| (image(cache, record, by), is_inert)),
+                .map(|by| (image(cache, record, by), is_no_op)),
         );
-        is_inert
+        is_no_op
     }
 
     fn trimmed(&mut self, cache: &mut Cache, input: Input, sent: &[Id]) -> Effect {
-        let mut is_inert = |record: &Record| {
-            self.is_inert.get(record).copied().unwrap_or_else(|| {
+        let mut is_no_op = |record: &Record| {
+            self.is_no_op.get(record).copied().unwrap_or_else(|| {
                 let initial = cache.model.initial().0[HISTORY];
-                let is_inert = cache.recorded(initial, *record) == initial;
-                self.set_inert(cache, *record, is_inert)
+                let is_no_op = cache.recorded(initial, *record) == initial;
+                self.set_no_op(cache, *record, is_no_op)
             })
         };
-        let mut effect = Effect::from_iter(Record::all(input, sent).skip_while(&mut is_inert));
-        while effect.last().is_some_and(&mut is_inert) {
+        let mut effect = Effect::from_iter(Record::all(input, sent).skip_while(&mut is_no_op));
+        while effect.last().is_some_and(&mut is_no_op) {
             effect.pop();
         }
         effect
@@ -92,7 +92,7 @@ impl Recorder {
 
     /// Copies the no-op flags of `other`, and notes that `effects` occurred in `round`.
     pub fn absorb(&mut self, cache: &mut Cache, other: Self, round: Round, effects: &[Effect]) {
-        self.is_inert.extend(other.is_inert);
+        self.is_no_op.extend(other.is_no_op);
         for (effect, by) in iproduct!(effects, cache.group.all()) {
             let effect = effect.iter().map(|it| image(cache, *it, by)).collect();
             let (first, last) = self.effects.entry(effect).or_insert((round, round));
@@ -100,16 +100,16 @@ impl Recorder {
         }
     }
 
-    /// Clears `is_inert` for each record that changes some history. Returns true if a flag changed.
+    /// Clears `is_no_op` for each record that changes some history. Returns true if a flag changed.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
-            .is_inert
+            .is_no_op
             .iter()
             .filter(|it| *it.1 && cache.model.changes_some_history(*it.0));
         let wrong = wrong.map(|it| *it.0).collect_vec();
         wrong
             .iter()
-            .for_each(|it| _ = self.set_inert(cache, *it, false));
+            .for_each(|it| _ = self.set_no_op(cache, *it, false));
         !wrong.is_empty()
     }
 

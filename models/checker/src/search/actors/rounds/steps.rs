@@ -22,7 +22,7 @@ pub struct RoundSteps<'a> {
     pub worker: &'a mut Worker,
     pub round: Round,
     /// The messages from other rounds, indexed by receiver.
-    pub pool: &'a [Vec<Id>],
+    pub cross_round_messages: &'a [Vec<Id>],
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
@@ -34,14 +34,14 @@ impl<'a> RoundSteps<'a> {
     pub fn new(
         worker: &'a mut Worker,
         round: Round,
-        pool: &'a [Vec<Id>],
+        cross_round_messages: &'a [Vec<Id>],
         recorder: Recorder,
     ) -> Self {
         worker.cache.update();
         Self {
             worker,
             round,
-            pool,
+            cross_round_messages,
             recorder,
             all: Vec::new(),
             known: HashMap::default(),
@@ -49,8 +49,8 @@ impl<'a> RoundSteps<'a> {
         }
     }
 
-    pub fn is_pooled(&self, id: StepId) -> bool {
-        matches!(self.step(id).event, (actor, Input::Deliver(it)) if self.pool[actor].contains(&it))
+    pub fn is_cross_round(&self, id: StepId) -> bool {
+        matches!(self.step(id).event, (actor, Input::Deliver(it)) if self.cross_round_messages[actor].contains(&it))
     }
 }
 
@@ -72,7 +72,10 @@ impl Space for RoundSteps<'_> {
             let actor = worker.cache.model.actor(from);
             let (own, envelopes) = match envelope {
                 Some(_) => (Vec::new(), envelope.as_slice()),
-                None => (worker.own_inputs(from), &self.pool[actor][..]),
+                None => (
+                    worker.own_inputs(from),
+                    &self.cross_round_messages[actor][..],
+                ),
             };
             for input in own
                 .into_iter()

@@ -52,7 +52,7 @@ pub struct Course {
     /// True if the goal held for the confirmation period (see `Trial::settle`), then became false.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
-    pub shown: Vec<(usize, usize)>,
+    pub witnessed: Vec<(usize, usize)>,
     /// The part of the run that `Trial::recorded` selects.
     pub moments: Vec<Moment>,
 }

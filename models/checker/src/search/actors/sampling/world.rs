@@ -29,13 +29,13 @@ const FLOOD: usize = 10_000;
 
 /// The order of simultaneous events, as in the exhaustive search. A random number breaks ties.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
-enum Rank {
+enum Priority {
     Message,
     Request,
     Timer,
 }
 
-type Slot = (Duration, Rank, u64);
+type Slot = (Duration, Priority, u64);
 
 enum Event<A: CheckableActor> {
     Step(Action<A>),
@@ -122,7 +122,7 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static> Sampler
             instant,
             course,
         };
-        world.judge(None);
+        world.evaluate(None);
         if trial.from == Beginning::Faults {
             world.walk();
         }
@@ -183,7 +183,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             };
             for (next, action) in steps.into_iter().flatten() {
                 let before = std::mem::replace(&mut self.state, next);
-                self.judge(Some((&before, action.clone())));
+                self.evaluate(Some((&before, action.clone())));
                 self.record(None, Some(&|| Box::new(action.clone())));
             }
         }
@@ -234,17 +234,17 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         self.record(Some(Duration::ZERO), None);
     }
 
-    fn slot(&mut self, [least, most]: [Duration; 2], rank: Rank) -> Slot {
+    fn slot(&mut self, [least, most]: [Duration; 2], priority: Priority) -> Slot {
         let extra = Duration::from_micros(self.random.u64(..=(most - least).as_micros() as u64));
         (
             self.course.now + least + extra,
-            rank,
+            priority,
             self.random.u64(..u64::MAX / 2),
         )
     }
 
-    fn schedule(&mut self, delay: [Duration; 2], rank: Rank, event: Event<A>) -> Slot {
-        let slot = self.slot(delay, rank);
+    fn schedule(&mut self, delay: [Duration; 2], priority: Priority, event: Event<A>) -> Slot {
+        let slot = self.slot(delay, priority);
         self.queue.insert(slot, event);
         slot
     }
@@ -260,7 +260,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         let delay = self.range(left);
         let slot = self.schedule(
             delay,
-            Rank::Timer,
+            Priority::Timer,
             Event::Step(ActorModelAction::Timeout(key.0, key.1.clone())),
         );
         self.timers
@@ -279,7 +279,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         let model = self.of.model;
         let mut slot = self.slot(
             self.trial.settings.delays.clone().into_inner().into(),
-            Rank::Message,
+            Priority::Message,
         );
         if model.durations().orders_links || matches!(model.model.init_network, Network::Ordered(_))
         {
@@ -303,7 +303,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             pending.insert(key.clone(), options);
             self.schedule(
                 [Duration::ZERO; 2],
-                Rank::Message,
+                Priority::Message,
                 Event::Step(ActorModelAction::SelectRandom { actor, key, random }),
             );
         }
@@ -361,11 +361,11 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         out.into_iter().for_each(|it| self.carry_out(id, it));
         alarm
             .into_iter()
-            .for_each(|it| _ = self.schedule([it; 2], Rank::Message, Event::Wake(id)));
+            .for_each(|it| _ = self.schedule([it; 2], Priority::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
             // A `Host` timeout has no `Action`, so pass `Recover` to the properties as a stand-in.
-            self.judge(Some((
+            self.evaluate(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
             )));
@@ -487,21 +487,21 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
     }
 
     /// Evaluates the properties on the present state, and on the step to it.
-    fn judge(&mut self, step: Option<(&State<A, H>, Action<A>)>) {
+    fn evaluate(&mut self, step: Option<(&State<A, H>, Action<A>)>) {
         let (model, step) = (
             self.of.model,
             step.map(|(before, it)| (before, PhasedAction::Actors(it))),
         );
         for (index, Property { condition, .. }) in self.of.properties.iter().enumerate() {
             let is_open =
-                self.trial.is_open[index] && self.course.shown.iter().all(|it| it.0 != index);
+                self.trial.is_open[index] && self.course.witnessed.iter().all(|it| it.0 != index);
             if is_open
                 && (condition.is_shown_by(model, &self.state)
                     || step.as_ref().is_some_and(|it| {
                         condition.is_shown_by_step(model, it.0, &it.1, &self.state)
                     }))
             {
-                self.course.shown.push((index, self.course.states + 1));
+                self.course.witnessed.push((index, self.course.states + 1));
             }
         }
     }
@@ -529,7 +529,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         for Envelope { src, dst, msg } in envelopes.into_iter().filter(|_| has_begun) {
             self.schedule(
                 [Duration::ZERO; 2],
-                Rank::Request,
+                Priority::Request,
                 Event::Step(ActorModelAction::Deliver { src, dst, msg }),
             );
         }
@@ -538,7 +538,7 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         } else {
             interval.begun()
         });
-        self.schedule(delay, Rank::Timer, Event::Client(target));
+        self.schedule(delay, Priority::Timer, Event::Client(target));
     }
 }
 

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 use crate::search::actors::ids::group::Permutation;
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::{HISTORY, LAST_DELIVERED, LOCALS, NONE};
-use crate::search::actors::ids::spent::Spent;
+use crate::search::actors::ids::obsolete::ObsoleteMessages;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Goals, Input, Tuple, at, locals};
 use crate::search::actors::model::Mark;
@@ -22,11 +22,11 @@ pub const SHOWN_STEPS: usize = 40;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// `words[DOWN]` identifies a configuration's crashed actors, as an index into
+/// `encoded[DOWN]` identifies a configuration's crashed actors, as an index into
 /// `Configurations::downs`. It reuses the `LAST_DELIVERED` slot, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
-pub type Words = SmallVec<[Id; 24]>;
+pub type IdList = SmallVec<[Id; 24]>;
 
 /// The id of an interned configuration. A liveness search stores each configuration with the
 /// initial history, and with `NONE` as the local state of each crashed actor.
@@ -58,7 +58,7 @@ pub struct Step {
 pub struct Route {
     /// The sort key, which numbers envelopes from 1 in order of discovery. Envelope ids are
     /// unsuitable for sorting, because they depend on thread timing.
-    pub rank: u32,
+    pub sort_key: u32,
     pub sender: u32,
     pub receiver: u32,
 }
@@ -67,13 +67,13 @@ pub struct Configurations {
     pub cache: Cache,
     pub downs: Vec<Down>,
     pub safety: Option<Safety>,
-    /// The number of ids (`words`) that encode one configuration.
+    /// The number of ids that encode one configuration.
     pub width: usize,
     pub all: Lists,
     /// The status of the liveness properties in each configuration. Empty in a safety search.
     goals: Vec<Goals>,
     /// Each configuration's violated properties. Covers only properties that read the whole state.
-    shown: HashMap<Configuration, Mask>,
+    witnessed: HashMap<Configuration, Mask>,
     /// True once the search has seen a local state with a pending random choice.
     pub may_choose: bool,
     /// The timeouts and random choices of each local state.
@@ -87,7 +87,7 @@ pub struct Configurations {
     /// The interned lists of envelopes and of timeouts. Lists of timeouts are sorted.
     pub lists: Lists,
     /// Detects messages that their receivers will ignore forever. If `None`, they stay in flight.
-    pub spent: Option<Spent>,
+    pub obsolete: Option<ObsoleteMessages>,
     routes: Vec<Route>,
     envelopes: u32,
     /// The "P leads to Q" properties in which P became false again before Q held.
@@ -104,39 +104,39 @@ impl Configurations {
             width: cache.model.initial().0.len(),
             all: Lists::default(),
             goals: Vec::new(),
-            shown: HashMap::default(),
+            witnessed: HashMap::default(),
             may_choose: false,
             inputs: HashMap::default(),
             spans: HashMap::default(),
             representatives: HashMap::default(),
             steps: HashMap::default(),
             lists: Lists::default(),
-            spent: None,
+            obsolete: None,
             routes: Vec::new(),
             envelopes: 0,
             dropped: 0,
         }
     }
 
-    pub fn words(&self, configuration: Configuration) -> &[Id] {
+    pub fn encoded(&self, configuration: Configuration) -> &[Id] {
         self.all.get(configuration)
     }
 
     /// The actors that stay down.
     #[inline]
-    pub fn down(&self, words: &[Id]) -> &[usize] {
-        &self.downs[words[DOWN] as usize].actors
+    pub fn down(&self, encoded: &[Id]) -> &[usize] {
+        &self.downs[encoded[DOWN] as usize].actors
     }
 
     /// Copies the configuration, replacing the local state of each crashed actor with `NONE`.
-    pub fn running(&self, words: &[Id]) -> Tuple {
-        let mut running = Tuple::from_slice(&words[..self.width]);
-        (self.down(words).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
+    pub fn running(&self, encoded: &[Id]) -> Tuple {
+        let mut running = Tuple::from_slice(&encoded[..self.width]);
+        (self.down(encoded).iter()).for_each(|actor| running[LOCALS + actor] = NONE);
         running
     }
 
     pub fn is_due(&mut self, configuration: Configuration, timeout: Id) -> bool {
-        let running = self.running(self.words(configuration));
+        let running = self.running(self.encoded(configuration));
         self.cache.is_due(&running, timeout)
     }
 
@@ -157,25 +157,27 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// Returns the undecided state properties for which the configuration `words` is an example or
-    /// a counterexample. `before` is the preceding configuration, or empty if there is none. The
-    /// check is incremental, so it requires that `shown` found nothing in `before`.
+    /// Returns the undecided state properties for which the configuration `encoded` is an example
+    /// or a counterexample. `before` is the preceding configuration, or empty if there is none. The
+    /// check is incremental, so it requires that `witnessed` found nothing in `before`.
     #[inline]
-    pub fn shown(&mut self, before: &[Id], words: &[Id]) -> Mask {
+    pub fn witnessed(&mut self, before: &[Id], encoded: &[Id]) -> Mask {
         if self.open() == 0 {
             return 0;
         }
-        let mut shown = self.cache.shown_in_scopes(before, &words[..self.width]);
+        let mut witnessed = self
+            .cache
+            .witnessed_in_scopes(before, &encoded[..self.width]);
         if self.needs_whole_states() {
-            let configuration = self.intern(words);
-            shown |= self.shown.get(&configuration).unwrap_or(&0);
+            let configuration = self.intern(encoded);
+            witnessed |= self.witnessed.get(&configuration).unwrap_or(&0);
         }
-        shown & self.open()
+        witnessed & self.open()
     }
 
     /// The timeouts and the random choices of the running actors.
-    pub fn inputs(&self, words: &[Id]) -> impl Iterator<Item = Event> {
-        let running = self.running(words).into_iter().skip(LOCALS).enumerate();
+    pub fn inputs(&self, encoded: &[Id]) -> impl Iterator<Item = Event> {
+        let running = self.running(encoded).into_iter().skip(LOCALS).enumerate();
         let own = |(actor, local)| self.inputs[&local].iter().map(move |input| (actor, *input));
         running.filter(|it| it.1 != NONE).flat_map(own)
     }
@@ -191,7 +193,7 @@ impl Configurations {
 
     /// The timeouts of the running actors, each with its minimum and maximum duration.
     pub fn spans(&mut self, configuration: Configuration) -> Vec<(Id, Span)> {
-        let (running, mut all) = (self.running(self.words(configuration)), Vec::new());
+        let (running, mut all) = (self.running(self.encoded(configuration)), Vec::new());
         for &local in locals(&running).iter().filter(|it| **it != NONE) {
             all.extend_from_slice(
                 (self.spans.entry(local)).or_insert_with(|| self.cache.model.spans(local)),
@@ -208,26 +210,32 @@ impl Configurations {
 
     pub fn add_route(&mut self, envelope: Id) -> Route {
         let route = at(&mut self.routes, envelope);
-        if route.rank == 0 {
+        if route.sort_key == 0 {
             let link = <[usize; 2]>::from(self.cache.model.link(envelope));
             [route.sender, route.receiver] = link.map(|it| it.min(NONE as usize) as u32);
             self.envelopes += 1;
-            route.rank = self.envelopes;
+            route.sort_key = self.envelopes;
         }
         *route
     }
 
-    /// Interns the first `width` ids of `words` as a configuration.
-    pub fn intern(&mut self, words: &[Id]) -> Configuration {
-        let (words, known) = (&words[..self.width], self.all.len());
-        let (number, down) = (self.all.intern(words), &self.downs[words[DOWN] as usize]);
+    /// Interns the first `width` ids of `encoded` as a configuration.
+    pub fn intern(&mut self, encoded: &[Id]) -> Configuration {
+        let (encoded, known) = (&encoded[..self.width], self.all.len());
+        let (number, down) = (
+            self.all.intern(encoded),
+            &self.downs[encoded[DOWN] as usize],
+        );
         match self.safety {
             _ if (number as usize) < known => {}
-            None => self.goals.push(self.cache.goals(words).of(down.properties)),
+            None => self
+                .goals
+                .push(self.cache.goals(encoded).of(down.properties)),
             Some(Safety { open, sees_crashes }) if self.needs_whole_states() => {
                 let down = if sees_crashes { &down.actors[..] } else { &[] };
-                let (_, shown) = self.cache.judge((words, &[]), down, open);
-                self.shown.extend((shown != 0).then_some((number, shown)));
+                let (_, witnessed) = self.cache.evaluate((encoded, &[]), down, open);
+                self.witnessed
+                    .extend((witnessed != 0).then_some((number, witnessed)));
             }
             Some(_) => {}
         }
@@ -237,12 +245,12 @@ impl Configurations {
     /// Interns a configuration, keeping only data that properties may read. The history and the
     /// local states come from `tuple`. The crashed actors come from `downs[down]`.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
-        let mut words = Tuple::from_slice(tuple);
-        words[DOWN] = down as Id;
+        let mut encoded = Tuple::from_slice(tuple);
+        encoded[DOWN] = down as Id;
         if self.safety.is_none() {
-            words[HISTORY] = self.cache.model.initial().0[HISTORY];
+            encoded[HISTORY] = self.cache.model.initial().0[HISTORY];
         }
-        for (actor, local) in words[LOCALS..].iter_mut().enumerate() {
+        for (actor, local) in encoded[LOCALS..].iter_mut().enumerate() {
             if !self.downs[down].actors.contains(&actor) {
                 self.learn_inputs(actor, *local);
             } else if self.safety.is_none() {
@@ -254,15 +262,15 @@ impl Configurations {
                     .or_insert(*local);
             }
         }
-        self.intern(&words)
+        self.intern(&encoded)
     }
 
     /// Returns the canonical form of a configuration, and the permutations that produce that form.
     pub fn canonical(&mut self, of: Configuration) -> (Configuration, SmallVec<[Permutation; 8]>) {
-        let (words, mut least) = (self.all.get(of), self.cache.group.all().collect());
-        let own = &self.downs[words[DOWN] as usize].actors;
-        self.cache.keep_least(words, own, &mut least);
-        let (image, group) = (self.cache.tuple_image(words, least[0]), &self.cache.group);
+        let (encoded, mut least) = (self.all.get(of), self.cache.group.all().collect());
+        let own = &self.downs[encoded[DOWN] as usize].actors;
+        self.cache.keep_least(encoded, own, &mut least);
+        let (image, group) = (self.cache.tuple_image(encoded, least[0]), &self.cache.group);
         let is_image = |it: &Down| {
             it.actors.len() == own.len()
                 && own
@@ -278,8 +286,8 @@ impl Configurations {
 
     /// Returns the step that `actor` takes on `input`, or `None` if the model takes no step.
     #[inline]
-    pub fn step(&mut self, words: &[Id], (actor, input): Event) -> Option<Step> {
-        let key = (words[HISTORY], words[LOCALS + actor], input);
+    pub fn step(&mut self, encoded: &[Id], (actor, input): Event) -> Option<Step> {
+        let key = (encoded[HISTORY], encoded[LOCALS + actor], input);
         self.steps.get(&key).copied().unwrap_or_else(|| {
             let step = self.learn_step(actor, key);
             *self.steps.entry(key).or_insert(step)
@@ -296,14 +304,14 @@ impl Configurations {
             self.cache.note(Mark::TakenLater, (actor, input));
         }
         let (outcome, actors) = (self.cache.step(local, input)?, (self.width - LOCALS) as u32);
-        // Record the step, so that `Spent::check` can verify that obsolete messages stay obsolete.
-        // Skip timeouts, because they fire only when no message is in flight.
-        if let Some(spent) = self
-            .spent
+        // Record the step, so that `ObsoleteMessages::check` can verify that obsolete messages stay
+        // obsolete. Skip timeouts, because they fire only when no message is in flight.
+        if let Some(obsolete) = self
+            .obsolete
             .as_mut()
             .filter(|_| !matches!(input, Input::Timeout(_)))
         {
-            spent.note_step(local, (actor, input), outcome.local);
+            obsolete.note_step(local, (actor, input), outcome.local);
         }
         let mut sent = outcome.sent.clone();
         sent.retain(|it| self.add_route(*it).receiver < actors);
@@ -323,27 +331,34 @@ impl Configurations {
     }
 
     /// After a step of `actor`, removes the messages that their receivers will ignore forever.
-    /// `words[old]` holds the messages that were already in flight before the step.
+    /// `encoded[old]` holds the messages that were already in flight before the step.
     #[inline]
-    pub fn forget_spent(&mut self, words: &mut Vec<Id>, old: std::ops::Range<usize>, actor: usize) {
-        let Some(spent) = &mut self.spent else { return };
-        for at in (old.start..words.len()).rev() {
-            let receiver = self.routes[words[at] as usize].receiver as usize;
+    pub fn forget_obsolete(
+        &mut self,
+        encoded: &mut Vec<Id>,
+        old: std::ops::Range<usize>,
+        actor: usize,
+    ) {
+        let Some(obsolete) = &mut self.obsolete else {
+            return;
+        };
+        for at in (old.start..encoded.len()).rev() {
+            let receiver = self.routes[encoded[at] as usize].receiver as usize;
             if (receiver == actor || at >= old.end)
-                && spent.contains(&self.cache, words[LOCALS + receiver], words[at])
+                && obsolete.contains(&self.cache, encoded[LOCALS + receiver], encoded[at])
             {
-                words.remove(at);
+                encoded.remove(at);
             }
         }
     }
 
-    /// Applies `step` to the configuration in `words`. Appends each sent envelope to `words`,
+    /// Applies `step` to the configuration in `encoded`. Appends each sent envelope to `encoded`,
     /// unless its receiver is down.
     #[inline]
-    pub fn apply(&self, words: &mut Vec<Id>, actor: usize, step: Step) {
-        (words[HISTORY], words[LOCALS + actor]) = (step.history, step.local);
-        let (down, sent) = (self.down(words), self.lists.get(step.sent).iter());
-        words.extend(sent.filter(|it| {
+    pub fn apply(&self, encoded: &mut Vec<Id>, actor: usize, step: Step) {
+        (encoded[HISTORY], encoded[LOCALS + actor]) = (step.history, step.local);
+        let (down, sent) = (self.down(encoded), self.lists.get(step.sent).iter());
+        encoded.extend(sent.filter(|it| {
             down.iter()
                 .all(|actor| *actor as u32 != self.route(**it).receiver)
         }));

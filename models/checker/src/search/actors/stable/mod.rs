@@ -128,7 +128,7 @@ impl Searches {
     pub fn new(cache: &Cache, plan: &Plan) -> Self {
         let safety = Safety {
             open: plan.throughout,
-            sees_crashes: plan.is_declared,
+            sees_crashes: plan.has_ignore_network,
         };
         let mut searches = Vec::new();
         for (all, safety) in [(&plan.downs, None), (&plan.safety_downs, Some(safety))] {
@@ -141,7 +141,7 @@ impl Searches {
                     Some(_) => plan.goals[at].never_due(),
                 });
                 let mut configurations = Configurations::new(cache, all.clone(), safety);
-                configurations.spent = plan.forgets_in_exchanges.then(Default::default);
+                configurations.obsolete = plan.forgets_in_exchanges.then(Default::default);
                 searches.push(Search {
                     configurations,
                     downs,
@@ -166,7 +166,7 @@ impl Searches {
         self.0.is_empty()
     }
 
-    /// Searches the runs after stabilisation, starting from `tuples` (states without messages).
+    /// Searches the runs after stabilisation, starting from `tuples`.
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
         // `has_livelock` is set when a liveness violation ends the whole check. The safety searches
         // then stop too, because a livelock could keep them busy forever.
@@ -251,11 +251,12 @@ impl Searches {
         self.0.iter().fold(0, |all, it| all | it.witnessed(plan))
     }
 
-    pub fn check_spent(&mut self) -> Result<(), super::Declined> {
-        for Configurations { spent, cache, .. } in
-            self.0.iter_mut().map(|it| &mut it.configurations)
+    pub fn check_obsolete(&mut self) -> Result<(), super::Declined> {
+        for Configurations {
+            obsolete, cache, ..
+        } in self.0.iter_mut().map(|it| &mut it.configurations)
         {
-            spent.iter_mut().try_for_each(|it| it.check(cache))?;
+            obsolete.iter_mut().try_for_each(|it| it.check(cache))?;
         }
         Ok(())
     }

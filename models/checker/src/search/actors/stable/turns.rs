@@ -2,7 +2,7 @@
 //! The semantics match [`PartialSynchrony`](crate::PartialSynchrony), without a history variable.
 
 use super::Context;
-use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, SHOWN_STEPS, Words};
+use super::configurations::{CHECK_EVERY, Configuration, IN_FLIGHT_MAX, IdList, SHOWN_STEPS};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Event, Input};
@@ -111,8 +111,8 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// `words` must be the contents of the interned `Configuration` `state[0]`.
-    fn enabled(&mut self, state: &[Id], words: &[Id]) -> Vec<Event> {
+    /// `encoded` must be the contents of the interned `Configuration` `state[0]`.
+    fn enabled(&mut self, state: &[Id], encoded: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);
         let mut enabled = Vec::from_iter(
@@ -120,15 +120,15 @@ impl Stepping<'_, '_> {
         );
         if all.may_choose {
             enabled.extend(
-                all.inputs(words)
+                all.inputs(encoded)
                     .filter(|it| matches!(it.1, Input::Choose(_))),
             );
         }
         if enabled.is_empty() {
-            enabled.extend(all.inputs(words));
+            enabled.extend(all.inputs(encoded));
             enabled.retain(|it| {
                 matches!(it.1, Input::Timeout(id) if all.is_due(state[0], id))
-                    && all.step(words, *it).is_some()
+                    && all.step(encoded, *it).is_some()
             });
             let has_turn = |it: &Event| !matches!(it.1, Input::Timeout(id) if all.lists.get(state[1]).contains(&id));
             if enabled.iter().any(has_turn) {
@@ -139,30 +139,30 @@ impl Stepping<'_, '_> {
     }
 
     fn successors(&mut self, state: Node, mut visit: impl FnMut(Event, Node)) {
-        let state = Words::from_slice(self.0.get(state));
-        let words = Words::from_slice(self.1.configurations.words(state[0]));
-        for event in self.enabled(&state, &words) {
+        let state = IdList::from_slice(self.0.get(state));
+        let encoded = IdList::from_slice(self.1.configurations.encoded(state[0]));
+        for event in self.enabled(&state, &encoded) {
             let (all, mut next) = (&mut *self.1.configurations, state.clone());
             match event.1 {
                 Input::Deliver(envelope) => {
                     _ = next.remove(2 + state[2..].iter().take_while(|it| **it != envelope).count())
                 }
                 Input::Timeout(id) => {
-                    let mut fired = Words::from_slice(all.lists.get(state[1]));
+                    let mut fired = IdList::from_slice(all.lists.get(state[1]));
                     match fired.binary_search(&id) {
-                        Ok(_) => fired = Words::from_slice(&[id]),
+                        Ok(_) => fired = IdList::from_slice(&[id]),
                         Err(at) => fired.insert(at, id),
                     }
                     next[1] = all.lists.intern(&fired);
                 }
                 Input::Choose(_) | Input::Restart => {}
             }
-            if let Some(step) = all.step(&words, event) {
-                let mut after = words.to_vec();
+            if let Some(step) = all.step(&encoded, event) {
+                let mut after = encoded.to_vec();
                 all.apply(&mut after, event.0, step);
                 next[0] = all.intern(&after);
-                next.extend_from_slice(&after[words.len()..]);
-                next[2..].sort_unstable_by_key(|it| all.route(*it).rank);
+                next.extend_from_slice(&after[encoded.len()..]);
+                next[2..].sort_unstable_by_key(|it| all.route(*it).sort_key);
                 all.dropped |= all.goals(state[0]).pending & all.goals(next[0]).idle;
             }
             visit(event, self.0.intern(&next));

@@ -21,7 +21,7 @@ pub struct Reduced<M: stateright::Model> {
 }
 
 /// Returns an empty `Exploration` that is marked as exhausted, for callers to fill in.
-pub fn blank<M: stateright::Model>() -> Exploration<M> {
+pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
     Exploration {
         progress: Progress::default(),
         end: End::Exhausted,
@@ -108,8 +108,9 @@ fn first_witness<M: stateright::Model>(
     property: &Property<M>,
     mut run: Run<M>,
 ) -> Run<M> {
-    let shows = |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
-    let first = steps(&run).position(shows);
+    let is_witness =
+        |(from, action, to)| property.condition.is_shown_by_step(model, from, action, to);
+    let first = steps(&run).position(is_witness);
     run.steps.truncate(first.map_or(usize::MAX, |at| at + 1));
     run
 }

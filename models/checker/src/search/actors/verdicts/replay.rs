@@ -81,20 +81,20 @@ fn take_timed<A: CheckableActor, C, H: History>(
 }
 
 /// Finds a deliverable message that the timed search would have discarded as obsolete. Such a
-/// message satisfies a predicate in `model.spent`, and has no effect on its receiver.
-fn spent<A: CheckableActor, C, H: History>(
+/// message satisfies a predicate in `model.obsolete`, and has no effect on its receiver.
+fn obsolete_message<A: CheckableActor, C, H: History>(
     model: &PartialSynchrony<A, C, H>,
     state: &State<A, H>,
 ) -> Option<Envelope<A::Msg>> {
     let actors = Some(&state.actors).filter(|_| state.is_stable() && model.durations.is_some())?;
-    let is_spent = |&Envelope { src, dst, ref msg }: &Envelope<A::Msg>| {
+    let is_obsolete = |&Envelope { src, dst, ref msg }: &Envelope<A::Msg>| {
         let delivery = ActorModelAction::Deliver {
             src,
             dst,
             msg: msg.clone(),
         };
         model
-            .spent
+            .obsolete
             .iter()
             .any(|it| it(&actors.actor_states[usize::from(dst)], msg))
             && model.model.next_state(actors, delivery).is_none()
@@ -103,7 +103,7 @@ fn spent<A: CheckableActor, C, H: History>(
         .network
         .iter_deliverable()
         .map(|it| it.to_cloned_msg())
-        .filter(is_spent)
+        .filter(is_obsolete)
         .min()
 }
 
@@ -119,9 +119,9 @@ fn follow<A: CheckableActor, C, H: History>(
                 None => take(model, run, PhasedAction::Actors(action))?,
             }
         }
-        // The search discarded obsolete (`spent`) messages, so `moves` never delivers them. Deliver
+        // The search discarded obsolete messages, so `moves` never delivers them. Deliver
         // them here to remove them from the model's network. Their receivers ignore them.
-        while let Some(Envelope { src, dst, msg }) = spent(model, run.last()) {
+        while let Some(Envelope { src, dst, msg }) = obsolete_message(model, run.last()) {
             take(
                 model,
                 run,

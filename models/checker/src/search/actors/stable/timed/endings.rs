@@ -34,7 +34,7 @@ pub enum Ending {
     /// A run violates the safety properties in the mask.
     Unsafe(Steps, Mask),
     /// The search found a run to report, but state-space reductions prevent rebuilding that run.
-    Unshown,
+    NotReplayable,
     /// The run to report has too many timeouts to be rebuilt.
     TooLong,
     Limit,
@@ -45,7 +45,7 @@ impl Walker<'_, '_> {
     /// some timers (`omits_timers`), because its paths may then not be real runs.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
-            true => Err(Ending::Unshown),
+            true => Err(Ending::NotReplayable),
             false => Ok(self.segments_to(node, count)),
         }
     }
@@ -55,15 +55,15 @@ impl Walker<'_, '_> {
         if self.must_stop() {
             return Err(Ending::Limit);
         }
-        let (mut moves, cycle, shown, fired) = match self.edges(node, edges) {
+        let (mut moves, cycle, witnessed, fired) = match self.edges(node, edges) {
             Ok(()) => return Ok(()),
             Err((Unfinished::Limit, _)) => return Err(Ending::Limit),
             Err((Unfinished::Endless(moves, cycle), fired)) => (moves, cycle, 0, fired),
-            Err((Unfinished::Unsafe(moves, shown), fired)) => (moves, None, shown, fired),
+            Err((Unfinished::Unsafe(moves, witnessed), fired)) => (moves, None, witnessed, fired),
         };
         let mut segments = self.run_to(node, usize::MAX)?;
         let before: usize = segments.iter().map(|it| it.moves.len()).sum();
-        if cycle.is_none() && shown == 0 {
+        if cycle.is_none() && witnessed == 0 {
             moves.truncate(SHOWN_STEPS);
         }
         segments.push(Segment {
@@ -75,7 +75,7 @@ impl Walker<'_, '_> {
         let steps = (schedule::finite(&segments), cycle.map(|it| before + it));
         Err(match cycle {
             Some(_) => Ending::Cascade(steps),
-            None if shown != 0 => Ending::Unsafe(steps, shown),
+            None if witnessed != 0 => Ending::Unsafe(steps, witnessed),
             None => Ending::Grows(steps),
         })
     }
@@ -93,7 +93,7 @@ impl Walker<'_, '_> {
         }
         Ok(match self.graph.parts(node) {
             Ok((own, ..)) if novelty > COUNTED_MAX[usize::from(all.safety.is_some())] => {
-                novelty + OVERHEAD + all.cache.model.size(all.words(own))
+                novelty + OVERHEAD + all.cache.model.size(all.encoded(own))
             }
             _ => novelty + 1,
         })

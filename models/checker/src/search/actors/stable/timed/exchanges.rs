@@ -21,7 +21,7 @@ use itertools::Itertools;
 
 use super::super::Context;
 use super::super::configurations::{
-    CHECK_EVERY, Configuration, Configurations, IN_FLIGHT_MAX, Words,
+    CHECK_EVERY, Configuration, Configurations, IN_FLIGHT_MAX, IdList,
 };
 use super::memo::Memo;
 use super::watch::{Status, Watch};
@@ -37,7 +37,7 @@ use crate::search::synchronous::{Mask, each};
 /// The id of a stored state. Only the start state and the quiescent states of a search are stored.
 pub type State = u32;
 
-/// Offsets into an encoded state (`words`), counted from the end of its local states, history and
+/// Offsets into an encoded state, counted from the end of its local states, history and
 /// crashed actors. `WATCH` holds the liveness property's status. `SET` holds the id of the list of
 /// timers started so far. The messages in flight start at `NETWORK`, in `Exchanges::sort` order.
 const WATCH: usize = 0;
@@ -66,7 +66,7 @@ impl Unfinished {
     pub fn after(self, earlier: impl FnOnce() -> Vec<TimedEvent>) -> Self {
         match self {
             Self::Limit => self,
-            Self::Unsafe(later, shown) => Self::Unsafe([earlier(), later].concat(), shown),
+            Self::Unsafe(later, witnessed) => Self::Unsafe([earlier(), later].concat(), witnessed),
             Self::Endless(later, cycle) => {
                 let earlier = earlier();
                 let cycle = cycle.map(|it| it + earlier.len());
@@ -100,8 +100,8 @@ struct Frame {
     result: Summary,
     /// The index in `Exchanges::summaries` of the most recently searched successor's `Summary`.
     last: u32,
-    /// The offsets at which this frame's data begin in the `words` and `events` stacks.
-    words: usize,
+    /// The offsets at which this frame's data begin in the `encoded` and `events` stacks.
+    encoded: usize,
     events: usize,
     /// The index in `Exchanges::events` of the event being explored.
     taken: usize,
@@ -119,7 +119,7 @@ pub struct Exchanges {
     numbers: HashMap<Summary, u32>,
     visits: u32,
     frames: Vec<Frame>,
-    words: Vec<Id>,
+    encoded: Vec<Id>,
     /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
     events: Vec<Event>,
     /// True while the steps of a known run are reconstructed. Time and memory limits are then off.
@@ -128,17 +128,17 @@ pub struct Exchanges {
     pub due: Mask,
 }
 
-fn may_reduce(all: &Configurations, words: &[Id]) -> bool {
-    all.safety.is_none() && Watch::of(words[all.width + WATCH]).status == Status::Left
+fn may_reduce(all: &Configurations, encoded: &[Id]) -> bool {
+    all.safety.is_none() && Watch::unpack(encoded[all.width + WATCH]).status == Status::Left
 }
 
 /// Appends the enabled events, in an order that helps the partial-order reduction.
 #[inline]
-fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
-    let (first, network) = (events.len(), &words[all.width + NETWORK..]);
+fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
+    let (first, network) = (events.len(), &encoded[all.width + NETWORK..]);
     if all.may_choose {
         events.extend(
-            all.inputs(words)
+            all.inputs(encoded)
                 .filter(|it| matches!(it.1, Input::Choose(_))),
         );
     }
@@ -148,7 +148,7 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
             all.route(*it).receiver as usize,
         )
     };
-    let is_ordered = Watch::of(words[all.width + WATCH]).is_ordered;
+    let is_ordered = Watch::unpack(encoded[all.width + WATCH]).is_ordered;
     let mut previous = None;
     for envelope in network {
         let (from, to) = link_of(envelope);
@@ -161,7 +161,7 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
             events.push((to, Input::Deliver(*envelope)));
         }
     }
-    if events.len() > first + 1 && may_reduce(all, words) {
+    if events.len() > first + 1 && may_reduce(all, encoded) {
         // Count the events per sender and per receiver, in 4-bit counters. An overflow is harmless,
         // because the counts only guide the order of the search.
         let shift = |actor: usize| actor % 16 * 4;
@@ -190,8 +190,8 @@ fn list_events(all: &Configurations, words: &[Id], events: &mut Vec<Event>) {
 impl Exchanges {
     /// Returns a state's `Configuration` and the status of the liveness property being checked.
     pub fn standing(&self, state: State) -> (Configuration, Status) {
-        let words = self.kept.get(state);
-        (words[0], Watch::of(words[1 + WATCH]).status)
+        let encoded = self.kept.get(state);
+        (encoded[0], Watch::unpack(encoded[1 + WATCH]).status)
     }
 
     /// The timers that were set on the path to a state, as an index into `Configurations::lists`.
@@ -199,14 +199,14 @@ impl Exchanges {
         self.kept.get(state)[1 + SET]
     }
 
-    pub fn words(&self, all: &Configurations, state: State) -> Vec<Id> {
-        let words = self.kept.get(state);
-        [all.words(words[0]), &words[1..]].concat()
+    pub fn encoded(&self, all: &Configurations, state: State) -> Vec<Id> {
+        let encoded = self.kept.get(state);
+        [all.encoded(encoded[0]), &encoded[1..]].concat()
     }
 
-    pub fn keep(&mut self, all: &mut Configurations, words: &[Id]) -> State {
-        let mut short = Words::from_slice(&words[all.width - 1..]);
-        short[0] = all.intern(words);
+    pub fn keep(&mut self, all: &mut Configurations, encoded: &[Id]) -> State {
+        let mut short = IdList::from_slice(&encoded[all.width - 1..]);
+        short[0] = all.intern(encoded);
         self.kept.intern(&short)
     }
 
@@ -234,60 +234,60 @@ impl Exchanges {
         network: &[Id],
     ) -> Vec<Id> {
         let own = [
-            self.watched(all, configuration, watch).word(),
+            self.watched(all, configuration, watch).pack(),
             all.lists.intern(set),
         ];
-        let mut words = [all.words(configuration), &own, network].concat();
-        Self::sort(all, &mut words);
-        words
+        let mut encoded = [all.encoded(configuration), &own, network].concat();
+        Self::sort(all, &mut encoded);
+        encoded
     }
 
     #[inline]
-    fn sort(all: &Configurations, words: &mut [Id]) {
-        let (own, network) = words[all.width..].split_at_mut(NETWORK);
-        match Watch::of(own[WATCH]).is_ordered {
+    fn sort(all: &Configurations, encoded: &mut [Id]) {
+        let (own, network) = encoded[all.width..].split_at_mut(NETWORK);
+        match Watch::unpack(own[WATCH]).is_ordered {
             true => network.sort_by_key(|it| (all.route(*it).sender, all.route(*it).receiver)),
-            false => network.sort_unstable_by_key(|it| all.route(*it).rank),
+            false => network.sort_unstable_by_key(|it| all.route(*it).sort_key),
         }
     }
 
-    /// Applies `event` to the encoded state `words`. Returns the links on which the step sends, and
+    /// Applies `event` to the state `encoded`. Returns the links on which the step sends, and
     /// the step properties that it newly violates. A client's request need not be in the network.
     #[inline]
     fn step(
         &mut self,
         all: &mut Configurations,
-        words: &mut Vec<Id>,
+        encoded: &mut Vec<Id>,
         event: Event,
     ) -> (Links, Mask) {
         let (width, mut links) = (all.width, 0);
-        if let Some(at) = words[width + NETWORK..]
+        if let Some(at) = encoded[width + NETWORK..]
             .iter()
             .position(|it| event.1 == Input::Deliver(*it))
         {
-            words.remove(width + NETWORK + at);
+            encoded.remove(width + NETWORK + at);
         }
-        let (Some(step), before) = (all.step(words, event), words.len()) else {
+        let (Some(step), before) = (all.step(encoded, event), encoded.len()) else {
             return (0, 0);
         };
-        all.apply(words, event.0, step);
-        for sent in words[before..].iter().filter(|_| all.safety.is_none()) {
+        all.apply(encoded, event.0, step);
+        for sent in encoded[before..].iter().filter(|_| all.safety.is_none()) {
             links |= link(width - LOCALS, event.0, all.route(*sent).receiver as usize);
         }
-        let has_sent = words.len() > before;
-        all.forget_spent(words, width + NETWORK..before, event.0);
+        let has_sent = encoded.len() > before;
+        all.forget_obsolete(encoded, width + NETWORK..before, event.0);
         if has_sent {
-            Self::sort(all, words);
+            Self::sort(all, encoded);
         }
-        let (known, set) = (all.lists.get(words[width + SET]), all.lists.get(step.set));
+        let (known, set) = (all.lists.get(encoded[width + SET]), all.lists.get(step.set));
         if !set.iter().all(|it| known.contains(it)) {
-            let set: Words = known.iter().merge(set).dedup().copied().collect();
-            words[width + SET] = all.lists.intern(&set);
+            let set: IdList = known.iter().merge(set).dedup().copied().collect();
+            encoded[width + SET] = all.lists.intern(&set);
         }
-        let watch = Watch::of(words[width + WATCH]);
+        let watch = Watch::unpack(encoded[width + WATCH]);
         if watch.status != Status::Left {
-            let configuration = all.intern(words);
-            words[width + WATCH] = self.watched(all, configuration, watch).word();
+            let configuration = all.intern(encoded);
+            encoded[width + WATCH] = self.watched(all, configuration, watch).pack();
         }
         (links, step.violated & all.open())
     }
@@ -304,9 +304,9 @@ impl Exchanges {
     fn enter(
         &mut self,
         context: &mut Context<'_>,
-        words: &[Id],
+        encoded: &[Id],
     ) -> Result<Option<u32>, Unfinished> {
-        let (state, depth) = (fingerprint(&words, Bits128), self.frames.len());
+        let (state, depth) = (fingerprint(&encoded, Bits128), self.frames.len());
         if let known @ Some(_) = self.memo.get(state) {
             return Ok(known);
         }
@@ -321,11 +321,11 @@ impl Exchanges {
                 ));
             }
         }
-        let before = &self.words[self.frames.last().map_or(0, |it| it.words)..];
-        if let shown @ 1.. = context.configurations.shown(before, words) {
-            return Err(Unfinished::Unsafe(self.path(), shown));
+        let before = &self.encoded[self.frames.last().map_or(0, |it| it.encoded)..];
+        if let witnessed @ 1.. = context.configurations.witnessed(before, encoded) {
+            return Err(Unfinished::Unsafe(self.path(), witnessed));
         }
-        if words.len() > context.configurations.width + IN_FLIGHT_MAX
+        if encoded.len() > context.configurations.width + IN_FLIGHT_MAX
             || depth > IN_FLIGHT_MAX && depth > context.depth_max()
         {
             return Err(Unfinished::Endless(self.path(), None));
@@ -348,12 +348,12 @@ impl Exchanges {
             state,
             result,
             last: NONE,
-            words: self.words.len(),
+            encoded: self.encoded.len(),
             events,
             taken: events,
         });
-        self.words.extend_from_slice(words);
-        list_events(context.configurations, words, &mut self.events);
+        self.encoded.extend_from_slice(encoded);
+        list_events(context.configurations, encoded, &mut self.events);
         Ok(None)
     }
 
@@ -361,7 +361,7 @@ impl Exchanges {
     fn leave(&mut self, all: &mut Configurations) -> u32 {
         let mut frame = self.frames.pop().expect("a state is active");
         if frame.result.ends == NONE {
-            let end = self.keep(all, &Words::from_slice(&self.words[frame.words..]));
+            let end = self.keep(all, &IdList::from_slice(&self.encoded[frame.encoded..]));
             frame.result.ends = self.ends.intern(&[end]);
         }
         if self.summaries.get(frame.last as usize) != Some(&frame.result) {
@@ -370,7 +370,7 @@ impl Exchanges {
                 self.summaries.len() as u32 - 1
             });
         }
-        self.words.truncate(frame.words);
+        self.encoded.truncate(frame.encoded);
         self.events.truncate(frame.events);
         self.memo.insert(frame.state, frame.last);
         frame.last
@@ -382,26 +382,28 @@ impl Exchanges {
         let frame = self.frames.last_mut().expect("a state is active");
         let next = self.summaries[number as usize];
         frame.last = number;
-        let (own, words) = (&mut frame.result, &self.words[frame.words..]);
+        let (own, encoded) = (&mut frame.result, &self.encoded[frame.encoded..]);
         own.links |= next.links;
         own.ends = match own.ends {
             known if known == NONE || known == next.ends => next.ends,
             known => {
                 let both = self.ends.get(known).iter().merge(self.ends.get(next.ends));
-                self.ends.intern(&Words::from_iter(both.dedup().copied()))
+                self.ends.intern(&IdList::from_iter(both.dedup().copied()))
             }
         };
         let (actor, actors) = (self.events[frame.taken].0, all.width - LOCALS);
         let is_first = frame.taken == frame.events || self.events[frame.taken - 1].0 != actor;
         frame.taken += 1;
         let is_queued = |sender: usize| {
-            let mut routes = words[all.width + NETWORK..].iter().map(|it| all.route(*it));
-            Watch::of(words[all.width + WATCH]).is_ordered
+            let mut routes = encoded[all.width + NETWORK..]
+                .iter()
+                .map(|it| all.route(*it));
+            Watch::unpack(encoded[all.width + WATCH]).is_ordered
                 && routes.any(|it| (it.sender as usize, it.receiver as usize) == (sender, actor))
         };
         let could_overtake =
             |it: usize| it != actor && next.links & link(actors, it, actor) != 0 && !is_queued(it);
-        if is_first && may_reduce(all, words) && !(0..actors).any(could_overtake) {
+        if is_first && may_reduce(all, encoded) && !(0..actors).any(could_overtake) {
             let own = self.events[frame.taken..]
                 .iter()
                 .take_while(|it| it.0 == actor);
@@ -409,30 +411,35 @@ impl Exchanges {
         }
     }
 
-    fn search(&mut self, context: &mut Context<'_>, mut words: Vec<Id>) -> Result<u32, Unfinished> {
-        let mut result = self.enter(context, &words)?;
+    fn search(
+        &mut self,
+        context: &mut Context<'_>,
+        mut encoded: Vec<Id>,
+    ) -> Result<u32, Unfinished> {
+        let mut result = self.enter(context, &encoded)?;
         while let Some(last) = self.frames.len().checked_sub(1) {
             result.inspect(|it| self.merge(context.configurations, *it));
             let Some(&event) = self.events.get(self.frames[last].taken) else {
                 result = Some(self.leave(context.configurations));
                 continue;
             };
-            self.words[self.frames[last].words..].clone_into(&mut words);
-            match self.step(context.configurations, &mut words, event) {
+            self.encoded[self.frames[last].encoded..].clone_into(&mut encoded);
+            match self.step(context.configurations, &mut encoded, event) {
                 (links, 0) => self.frames[last].result.links |= links,
                 (_, violated) => return Err(Unfinished::Unsafe(self.path(), violated)),
             }
-            result = self.enter(context, &words)?;
+            result = self.enter(context, &encoded)?;
         }
         Ok(self.summaries[result.expect("the root is finished") as usize].ends)
     }
 
-    /// Returns the quiescent states reachable from the state `words`, as an index into `self.ends`.
-    fn ends_of(&mut self, context: &mut Context<'_>, words: Vec<Id>) -> Result<u32, Unfinished> {
+    /// Returns the quiescent states reachable from the state `encoded`, as an index into
+    /// `self.ends`.
+    fn ends_of(&mut self, context: &mut Context<'_>, encoded: Vec<Id>) -> Result<u32, Unfinished> {
         self.memo.recent = 0;
-        self.search(context, words).inspect_err(|_| {
+        self.search(context, encoded).inspect_err(|_| {
             self.frames.clear();
-            self.words.clear();
+            self.encoded.clear();
             self.events.clear();
         })
     }
@@ -452,7 +459,7 @@ impl Exchanges {
                 (_, 0) => {
                     (self.ends_of(context, from)).map_err(|it| it.after(|| vec![(Some(0), cause)]))
                 }
-                (_, shown) => Err(Unfinished::Unsafe(vec![(Some(0), cause)], shown)),
+                (_, witnessed) => Err(Unfinished::Unsafe(vec![(Some(0), cause)], witnessed)),
             },
             _ => {
                 let all = Mask::MAX >> (Mask::BITS as usize - causes.len());
@@ -460,7 +467,7 @@ impl Exchanges {
                     (self.keep(context.configurations, &from), HashSet::default());
                 self.orders(context, causes, (first, all, all), &mut seen)?;
                 let ends = seen.iter().filter(|it| it.2 == 0).map(|it| it.0);
-                Ok(self.ends.intern(&Words::from_iter(ends.sorted().dedup())))
+                Ok(self.ends.intern(&IdList::from_iter(ends.sorted().dedup())))
             }
         }
     }
@@ -476,7 +483,7 @@ impl Exchanges {
         (state, unused, needed): (State, Mask, Mask),
         seen: &mut HashSet<(State, Mask, Mask)>,
     ) -> Result<(), Unfinished> {
-        let from = self.words(context.configurations, state);
+        let from = self.encoded(context.configurations, state);
         let has_effect = |it: &usize| context.configurations.step(&from, causes[*it]).is_some();
         let effective: Mask = each(unused).filter(has_effect).map(|it| 1 << it).sum();
         if !seen.insert((state, unused, needed & effective)) {
@@ -485,14 +492,14 @@ impl Exchanges {
         for at in each(effective) {
             let (cause, others) = (&causes[at..=at], !(1 << at));
             let ends = self.ends_after(context, from.clone(), cause)?;
-            for end in Words::from_slice(self.ends.get(ends)) {
+            for end in IdList::from_slice(self.ends.get(ends)) {
                 let later = self.orders(
                     context,
                     causes,
                     (end, unused & others, needed & effective & others),
                     seen,
                 );
-                later.map_err(|it| it.after(|| self.way(context, &from, cause, end)))?;
+                later.map_err(|it| it.after(|| self.path_between(context, &from, cause, end)))?;
             }
         }
         Ok(())
@@ -511,7 +518,7 @@ impl Exchanges {
 
     /// Rebuilds a path from `from` to `end`, which must be a result of [`Self::ends_after`] for
     /// `from` and `causes`. Events from `causes` get the delay `Some(0)`. Other events get `None`.
-    pub fn way(
+    pub fn path_between(
         &mut self,
         context: &mut Context<'_>,
         from: &[Id],
@@ -520,38 +527,38 @@ impl Exchanges {
     ) -> Vec<TimedEvent> {
         const KNOWN: &str = "the search has reached this end";
         let was_replaying = std::mem::replace(&mut self.is_replaying, true);
-        let firsts = (0..causes.len().max(1)).find_map(|at| {
+        let first_states = (0..causes.len().max(1)).find_map(|at| {
             let mut rest = causes.to_vec();
             let cause = (at < rest.len()).then(|| rest.remove(at));
             let own = self
                 .ends_after(context, from.to_vec(), cause.as_slice())
                 .ok()?;
-            let between = Words::from_slice(self.ends.get(own))
+            let between = IdList::from_slice(self.ends.get(own))
                 .into_iter()
                 .find(|it| {
-                    let words = self.words(context.configurations, *it);
-                    self.leads_to(context, &words, &rest, end)
+                    let encoded = self.encoded(context.configurations, *it);
+                    self.leads_to(context, &encoded, &rest, end)
                 });
             Some((cause, between?, rest))
         });
-        let (mut next, between, rest) = firsts.expect(KNOWN);
-        let (mut words, mut way) = (from.to_vec(), Vec::from_iter(next.map(|it| (Some(0), it))));
+        let (mut next, between, rest) = first_states.expect(KNOWN);
+        let (mut encoded, mut path) = (from.to_vec(), Vec::from_iter(next.map(|it| (Some(0), it))));
         loop {
-            next.map(|event| self.step(context.configurations, &mut words, event));
+            next.map(|event| self.step(context.configurations, &mut encoded, event));
             let mut events = Vec::new();
-            list_events(context.configurations, &words, &mut events);
+            list_events(context.configurations, &encoded, &mut events);
             if events.is_empty() {
                 break;
             }
             next = events
                 .into_iter()
-                .find(|it| self.leads_to(context, &words, &[*it], between));
-            way.push((None, next.expect(KNOWN)));
+                .find(|it| self.leads_to(context, &encoded, &[*it], between));
+            path.push((None, next.expect(KNOWN)));
         }
         if !rest.is_empty() {
-            way.extend(self.way(context, &words, &rest, end));
+            path.extend(self.path_between(context, &encoded, &rest, end));
         }
         self.is_replaying = was_replaying;
-        way
+        path
     }
 }

@@ -20,11 +20,11 @@ use foldhash::HashMap;
 use smallvec::{SmallVec, smallvec};
 
 use super::super::Context;
-use super::super::configurations::{CHECK_EVERY, Configuration, Words};
+use super::super::configurations::{CHECK_EVERY, Configuration, IdList};
 use super::exchanges::{CLIENT, Exchanges, State, Unfinished};
 use super::schedule::Segment;
 use super::watch::{Status, Watch};
-use super::zones::{Firing, Shape, Zones};
+use super::zones::{Firing, TimerList, Zones};
 use crate::search::actors::ids::group::{IDENTITY, Permutation};
 use crate::search::actors::ids::lists::Lists;
 use crate::search::actors::ids::network::NONE;
@@ -61,7 +61,7 @@ pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
     /// Caches the quiescent states that can follow a timeout. The value is an index into
-    /// `exchanges.ends`, and the key is `(configuration, timer id, Watch::word())`.
+    /// `exchanges.ends`, and the key is `(configuration, timer id, Watch::pack())`.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
@@ -80,8 +80,8 @@ pub struct Graph {
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
     parents: Vec<Node>,
-    /// For each `Configuration`, the cached id of its `Shape` (its list of pending timers).
-    shapes: Vec<Option<u32>>,
+    /// For each `Configuration`, the cached id of its list of pending timers.
+    timer_lists: Vec<Option<u32>>,
 }
 
 /// A [`Graph`] together with the state that a search needs to expand it.
@@ -98,7 +98,7 @@ impl Graph {
             omits_timers,
             nodes: Lists::default(),
             parents: Vec::new(),
-            shapes: Vec::new(),
+            timer_lists: Vec::new(),
         }
     }
 
@@ -106,8 +106,8 @@ impl Graph {
         self.parents.len()
     }
 
-    fn intern(&mut self, words: &[Id], parent: Node) -> Node {
-        let node = self.nodes.intern(words);
+    fn intern(&mut self, encoded: &[Id], parent: Node) -> Node {
+        let node = self.nodes.intern(encoded);
         if node as usize == self.parents.len() {
             self.parents.push(parent);
         }
@@ -169,14 +169,16 @@ impl<'b> Walker<'_, 'b> {
             );
             fresh.sort_unstable();
         }
-        let words = exchanges.begin(
+        let encoded = exchanges.begin(
             self.context.configurations,
             (configuration, watch),
             &fresh,
             network,
         );
-        self.graph
-            .intern(&[exchanges.keep(self.context.configurations, &words)], NONE)
+        self.graph.intern(
+            &[exchanges.keep(self.context.configurations, &encoded)],
+            NONE,
+        )
     }
 
     /// The ticks that `node` adds to the worst-case time to reach the goal. See `Zone::wait`.
@@ -199,17 +201,17 @@ impl<'b> Walker<'_, 'b> {
         let all = &*self.context.configurations;
         let envelopes = self.graph.goal.client.iter().flat_map(|it| &it.1);
         (envelopes.map(|it| (all.cache.model.link(*it).1, Input::Deliver(*it))))
-            .filter(|it| !all.down(all.words(configuration)).contains(&it.0))
+            .filter(|it| !all.down(all.encoded(configuration)).contains(&it.0))
             .collect()
     }
 
-    fn shape(&mut self, configuration: Configuration) -> u32 {
-        at(&mut self.graph.shapes, configuration).unwrap_or_else(|| {
+    fn timer_list(&mut self, configuration: Configuration) -> u32 {
+        at(&mut self.graph.timer_lists, configuration).unwrap_or_else(|| {
             let client = self.graph.goal.client.as_ref().map(|it| (CLIENT, it.0));
             let mut timers = self.context.configurations.spans(configuration);
             timers.extend(client.filter(|_| !self.requests(configuration).is_empty()));
-            *at(&mut self.graph.shapes, configuration)
-                .insert(self.shared.zones.shape(timers.into()))
+            *at(&mut self.graph.timer_lists, configuration)
+                .insert(self.shared.zones.intern_timers(timers.into()))
         })
     }
 
@@ -232,9 +234,9 @@ impl<'b> Walker<'_, 'b> {
             configuration,
             self.graph.watch(is_open, self.graph.goal.is_ordered[1]),
         );
-        let words =
+        let encoded =
             (self.shared.exchanges).begin(self.context.configurations, first, set.as_slice(), &[]);
-        (words, causes)
+        (encoded, causes)
     }
 
     fn timeout(&self, id: Id) -> Event {
@@ -248,7 +250,7 @@ impl<'b> Walker<'_, 'b> {
         &mut self,
         from @ (configuration, is_open): (Configuration, bool),
         id: Id,
-    ) -> Result<Words, Unfinished> {
+    ) -> Result<IdList, Unfinished> {
         let watch = self.graph.watch(is_open, self.graph.goal.is_ordered[1]);
         let watch =
             self.shared
@@ -259,20 +261,20 @@ impl<'b> Walker<'_, 'b> {
         let key = (
             configuration,
             id - Id::from(id == CLIENT) * watch.property as Id,
-            watch.word(),
+            watch.pack(),
         );
         let ends = match self.shared.ends.get(&key) {
             Some(known) => *known,
             None => {
-                let (words, causes) = self.causes(from, id);
+                let (encoded, causes) = self.causes(from, id);
                 let ends = self
                     .shared
                     .exchanges
-                    .ends_after(self.context, words, &causes)?;
+                    .ends_after(self.context, encoded, &causes)?;
                 *self.shared.ends.entry(key).or_insert(ends)
             }
         };
-        Ok(Words::from_slice(self.shared.exchanges.ends.get(ends)))
+        Ok(IdList::from_slice(self.shared.exchanges.ends.get(ends)))
     }
 
     /// The timers that were set by the steps leading to the quiescent state `end`.
@@ -305,12 +307,12 @@ impl<'b> Walker<'_, 'b> {
         zone: Option<u32>,
         end: State,
         to: (Configuration, bool),
-        shape: u32,
+        timer_list: u32,
     ) -> u64 {
         let (zone, mut free) = (zone.map(|it| self.shared.zones.get(it)), 0);
-        for (at, &(id, _)) in (0..u64::BITS).zip(&*self.shared.zones.timers(shape)) {
+        for (at, &(id, _)) in (0..u64::BITS).zip(&*self.shared.zones.timers(timer_list)) {
             let is_bound = self.set(end).contains(&id)
-                || (zone.iter().flat_map(|it| it.shape.iter())).any(|it| it.0 == id);
+                || (zone.iter().flat_map(|it| it.timer_list.iter())).any(|it| it.0 == id);
             free |= u64::from(!is_bound && self.is_idle(to, id)) << at;
         }
         free
@@ -323,7 +325,7 @@ impl<'b> Walker<'_, 'b> {
         }
         let known = self.shared.canonical.entry(configuration);
         let image = known.or_insert_with(|| all.canonical(configuration)).0;
-        let shape = self.shape(image);
+        let timer_list = self.timer_list(image);
         let Shared {
             zones,
             canonical,
@@ -332,8 +334,8 @@ impl<'b> Walker<'_, 'b> {
         } = &mut *self.shared;
         let renamed = canonical[&configuration].1.iter().map(|&by| match by {
             IDENTITY => zone,
-            _ => *images.entry((zone, by, shape)).or_insert_with(|| {
-                let timers = Arc::clone(&zones.get(zone).shape);
+            _ => *images.entry((zone, by, timer_list)).or_insert_with(|| {
+                let timers = Arc::clone(&zones.get(zone).timer_list);
                 let timers = timers.iter().map(|&(id, _)| match id {
                     CLIENT => id,
                     _ => self
@@ -342,7 +344,7 @@ impl<'b> Walker<'_, 'b> {
                         .cache
                         .image(Part::Action, id, by),
                 });
-                zones.renamed(zone, &Vec::from_iter(timers), shape)
+                zones.renamed(zone, &Vec::from_iter(timers), timer_list)
             }),
         });
         (image, renamed.min().expect("the identity is a permutation"))
@@ -351,17 +353,22 @@ impl<'b> Walker<'_, 'b> {
     fn edge(&mut self, from: Node, fired: Option<(u32, u32)>, end: State) -> Edge {
         let (configuration, status) = self.shared.exchanges.standing(end);
         let continues = !matches!(status, Status::Idle | Status::Triggered);
-        let shape = self.shape(configuration);
+        let timer_list = self.timer_list(configuration);
         let is_open = matches!(status, Status::Waiting | Status::Triggered);
         let free = match self.graph.omits_timers {
-            true => self.free(fired.map(|it| it.0), end, (configuration, is_open), shape),
+            true => self.free(
+                fired.map(|it| it.0),
+                end,
+                (configuration, is_open),
+                timer_list,
+            ),
             false => 0,
         };
         let set = self.shared.exchanges.set(end);
         let timers = self.context.configurations.lists.get(set);
         let firing = Firing {
             fired,
-            shape,
+            timer_list,
             set,
             free,
             // Resets the clock that measures the wait for the goal. `DeliveriesEnd` always resets
@@ -397,16 +404,16 @@ impl<'b> Walker<'_, 'b> {
         &mut self,
         node: Node,
         edges: &mut Vec<Edge>,
-    ) -> Result<(), (Unfinished, Option<(Shape, usize)>)> {
+    ) -> Result<(), (Unfinished, Option<(TimerList, usize)>)> {
         let (configuration, number, is_open) = match self.graph.parts(node) {
             Ok(parts) => parts,
             Err(first) => {
-                let words = self
+                let encoded = self
                     .shared
                     .exchanges
-                    .words(self.context.configurations, first);
-                let ends = self.shared.exchanges.ends_after(self.context, words, &[]);
-                let ends = Words::from_slice(
+                    .encoded(self.context.configurations, first);
+                let ends = self.shared.exchanges.ends_after(self.context, encoded, &[]);
+                let ends = IdList::from_slice(
                     self.shared
                         .exchanges
                         .ends
@@ -417,9 +424,9 @@ impl<'b> Walker<'_, 'b> {
             }
         };
         let zone = self.shared.zones.get(number);
-        for timer in (0..zone.shape.len()).filter(|it| zone.can_fire(*it)) {
-            let ends = self.ends((configuration, is_open), zone.shape[timer].0);
-            let ends = ends.map_err(|it| (it, Some((Arc::clone(&zone.shape), timer))))?;
+        for timer in (0..zone.timer_list.len()).filter(|it| zone.can_fire(*it)) {
+            let ends = self.ends((configuration, is_open), zone.timer_list[timer].0);
+            let ends = ends.map_err(|it| (it, Some((Arc::clone(&zone.timer_list), timer))))?;
             let fired = Some((number, timer as u32));
             edges.extend(ends.into_iter().map(|end| self.edge(node, fired, end)));
         }
@@ -430,23 +437,28 @@ impl<'b> Walker<'_, 'b> {
     pub fn segment(&mut self, from: Node, edge: &Edge) -> Segment {
         let (fired, moves): (_, Vec<TimedEvent>) = match self.graph.parts(from) {
             Ok((configuration, zone, is_open)) => {
-                let shape = Arc::clone(&self.shared.zones.get(zone).shape);
-                let (id, _) = shape[edge.timer as usize];
-                let (words, causes) = self.causes((configuration, is_open), id);
+                let timer_list = Arc::clone(&self.shared.zones.get(zone).timer_list);
+                let (id, _) = timer_list[edge.timer as usize];
+                let (encoded, causes) = self.causes((configuration, is_open), id);
                 let moves = match causes.is_empty() {
                     true => vec![(Some(0), self.timeout(id))],
-                    false => (self.shared.exchanges).way(self.context, &words, &causes, edge.end),
+                    false => (self.shared.exchanges).path_between(
+                        self.context,
+                        &encoded,
+                        &causes,
+                        edge.end,
+                    ),
                 };
-                (Some((shape, edge.timer as usize)), moves)
+                (Some((timer_list, edge.timer as usize)), moves)
             }
             Err(first) => {
-                let words = self
+                let encoded = self
                     .shared
                     .exchanges
-                    .words(self.context.configurations, first);
+                    .encoded(self.context.configurations, first);
                 (
                     None,
-                    (self.shared.exchanges).way(self.context, &words, &[], edge.end),
+                    (self.shared.exchanges).path_between(self.context, &encoded, &[], edge.end),
                 )
             }
         };

@@ -13,7 +13,7 @@
 //! | `zones` | computes which timer can fire next, and how late |
 //! | `graph` | combines deliveries and timeouts for one property |
 //! | `reachability` | finds the nodes after which the goal stays true |
-//! | `judge` | finds violations and the worst-case time to the goal |
+//! | `liveness` | finds violations and the worst-case time to the goal |
 //! | `endings`, `schedule` | rebuild a run, and assign times to its steps |
 //!
 //! `safety_after_stabilisation` uses a second graph, which keeps the history and each crashed
@@ -31,7 +31,7 @@ use crate::search::synchronous::{Mask, Node};
 mod endings;
 mod exchanges;
 mod graph;
-mod judge;
+mod liveness;
 mod memo;
 mod reachability;
 mod schedule;
@@ -40,7 +40,7 @@ mod zones;
 
 use endings::{Ending, Steps};
 use graph::{Graph, Shared, Walker};
-use judge::{NEVER, Results, UNBOUNDED};
+use liveness::{NEVER, Results, UNBOUNDED};
 
 const CASCADE: &str = "Time stands still in a run whose deliveries never end.";
 const NO_WORST_RUN: &str =
@@ -90,7 +90,7 @@ fn script(
     let stabilised = Stabilised {
         down: context
             .configurations
-            .down(context.configurations.words(start.configuration))
+            .down(context.configurations.encoded(start.configuration))
             .to_vec(),
         client: goal.client.as_ref().map(|_| goal.property),
         steps,
@@ -125,7 +125,8 @@ impl Property {
     }
 
     fn visit(&mut self, shared: &mut Shared, context: &mut Context<'_>, start: &Start) {
-        let search = |walker: Walker<'_, '_>, node| judge::visit(walker, &mut self.results, node);
+        let search =
+            |walker: Walker<'_, '_>, node| liveness::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
             // On a tie, prefer the state found earlier (lower `origin`): its run is often shorter.
             Ok((time, _))
@@ -138,10 +139,11 @@ impl Property {
                 self.worst = Some((time, start.clone()));
             }
             Ok(_) => {}
-            Err(Ending::Unshown) => {
+            Err(Ending::NotReplayable) => {
                 *self = Self::new(self.graph.goal.clone(), false);
                 self.visit(shared, context, start);
-                self.ending.get_or_insert((Ending::Unshown, start.clone()));
+                self.ending
+                    .get_or_insert((Ending::NotReplayable, start.clone()));
             }
             Err(ending) => self.ending = Some((ending, start.clone())),
         }
@@ -179,12 +181,12 @@ impl Timed {
             }
             it.visit(&mut self.shared, context, start);
             // Record each safety violation, and search again for the remaining safety properties.
-            while let Some((Ending::Unsafe(steps, shown), _)) =
+            while let Some((Ending::Unsafe(steps, witnessed), _)) =
                 it.ending.take_if(|it| matches!(it.0, Ending::Unsafe(..)))
             {
                 self.violations
-                    .push((shown, it.graph.goal.clone(), steps, start.clone()));
-                (context.configurations.safety.iter_mut()).for_each(|it| it.open &= !shown);
+                    .push((witnessed, it.graph.goal.clone(), steps, start.clone()));
+                (context.configurations.safety.iter_mut()).for_each(|it| it.open &= !witnessed);
                 if context.configurations.open() == 0 {
                     self.is_over = true;
                     return;
@@ -277,7 +279,7 @@ impl Timed {
                     Some(script(context, &it.graph.goal, steps.clone(), start)),
                 );
             }
-            (Some((Ending::Violated(_) | Ending::Unshown, _)), _) => {
+            (Some((Ending::Violated(_) | Ending::NotReplayable, _)), _) => {
                 return Finding::Open(NO_TIMES.to_owned(), None);
             }
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
@@ -292,7 +294,11 @@ impl Timed {
             (_, Some((UNBOUNDED, _))) => Some(Within::Ticks(None, None)),
             (_, Some((time, start))) => {
                 let graph = &mut Graph::new(it.graph.goal.clone(), false);
-                match from_start((graph, &mut self.shared, context), start, judge::worst_run) {
+                match from_start(
+                    (graph, &mut self.shared, context),
+                    start,
+                    liveness::worst_run,
+                ) {
                     Ok(steps) => {
                         let run = script(context, &graph.goal, steps, start);
                         Some(Within::Ticks(Some(*time as u64), Some(run)))

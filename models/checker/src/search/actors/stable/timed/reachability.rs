@@ -128,10 +128,10 @@ impl Reachability {
         };
         let timeouts = |walker: &Walker<'_, '_>, configuration: u32, zone: u32| {
             let zone = walker.shared.zones.get(zone);
-            let shape = zone.shape.clone();
-            (0..shape.len())
+            let timer_list = zone.timer_list.clone();
+            (0..timer_list.len())
                 .filter(move |it| zone.can_fire(*it))
-                .map(move |it| (configuration, shape.clone(), it))
+                .map(move |it| (configuration, timer_list.clone(), it))
         };
         let known =
             HashSet::from_iter(expanded.iter().flat_map(|it| timeouts(&walker, it.0, it.1)));
@@ -139,7 +139,7 @@ impl Reachability {
         let mut budget = 0..HULLS_PER_NODE * expanded.len();
         while let Some((configuration, zone, is_open)) = open.pop_front() {
             let zones = &mut walker.shared.zones;
-            let key = (configuration, zones.get(zone).shape.clone());
+            let key = (configuration, zones.get(zone).timer_list.clone());
             let mut covering = hulls
                 .get(&key)
                 .into_iter()

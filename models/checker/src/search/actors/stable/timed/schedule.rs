@@ -2,7 +2,7 @@
 
 use foldhash::HashMap;
 
-use super::zones::Shape;
+use super::zones::TimerList;
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Ticks;
 use crate::search::actors::verdicts::findings::TimedEvent;
@@ -14,7 +14,7 @@ const LAPS_MAX: usize = 1 << 12;
 #[derive(Clone)]
 pub struct Segment {
     /// The timers that are pending before the segment, and the index of the timer that fires.
-    pub fired: Option<(Shape, usize)>,
+    pub fired: Option<(TimerList, usize)>,
     /// The timers that the segment sets.
     pub set: Vec<Id>,
     /// Whether this segment restarts the clock that measures the wait for a leads-to goal.
@@ -27,7 +27,10 @@ pub struct Segment {
 fn setters(segments: &[&Segment]) -> Vec<Vec<Option<usize>>> {
     let mut last = HashMap::default();
     let of_segments = segments.iter().enumerate().map(|(at, segment)| {
-        let pending = segment.fired.iter().flat_map(|(shape, _)| shape.iter());
+        let pending = segment
+            .fired
+            .iter()
+            .flat_map(|(timer_list, _)| timer_list.iter());
         let setters = pending.map(|(id, _)| last.get(id).copied()).collect();
         last.extend(segment.set.iter().map(|id| (*id, at)));
         setters
@@ -41,11 +44,11 @@ fn times(segments: &[&Segment]) -> Vec<i64> {
     // A constraint `(a, b, most)` means `times[a] - times[b] <= most`.
     let mut constraints: Vec<(usize, usize, i64)> = Vec::new();
     for ((at, segment), setters) in segments.iter().enumerate().zip(setters(segments)) {
-        let Some((shape, fired)) = &segment.fired else {
+        let Some((timer_list, fired)) = &segment.fired else {
             continue;
         };
         constraints.push((at - 1, at, 0));
-        for (timer, ((_, span), setter)) in shape.iter().zip(setters).enumerate() {
+        for (timer, ((_, span), setter)) in timer_list.iter().zip(setters).enumerate() {
             constraints.push((at, setter.unwrap_or(0), span.most.into()));
             if let Some(setter) = setter.filter(|_| timer == *fired) {
                 constraints.push((setter, at, -i64::from(span.least)));

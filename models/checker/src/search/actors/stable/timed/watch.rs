@@ -39,17 +39,17 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Packs `self` into one integer. Omits `property` if the status is [`Status::Left`], because
-    /// no step can change that status. Different properties can then share cached states.
-    pub fn word(self) -> Id {
+    /// Omits `property` if the status is [`Status::Left`], because no step can change that status.
+    /// Different properties can then share cached states.
+    pub fn pack(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])
     }
 
     #[inline]
-    pub fn of(word: Id) -> Self {
+    pub fn unpack(packed: Id) -> Self {
         use Status::{Idle, Inside, Left, Triggered, Waiting};
-        let [property, status, is_ordered, _] = word.to_le_bytes();
+        let [property, status, is_ordered, _] = packed.to_le_bytes();
         Self {
             property: property.into(),
             status: [Inside, Left, Idle, Waiting, Triggered][usize::from(status)],

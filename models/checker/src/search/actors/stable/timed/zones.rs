@@ -13,13 +13,13 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::model::span::Span;
 
 /// A list of pending timers, as `(timeout id, duration range)`.
-pub type Shape = Arc<[(Id, Span)]>;
+pub type TimerList = Arc<[(Id, Span)]>;
 
 /// A difference-bound matrix over points in time. Position 0 is the present, and position `i + 1`
-/// is the expiry of the timer `shape[i]`.
+/// is the expiry of the timer `timer_list[i]`.
 #[derive(Eq, Hash, PartialEq)]
 pub struct Zone {
-    pub shape: Shape,
+    pub timer_list: TimerList,
     /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
     /// `latest[i]` is `max(time(i)) - max(time(0))`. Time is measured from stabilisation, except
@@ -30,7 +30,7 @@ pub struct Zone {
 impl Zone {
     fn empty() -> Self {
         Self {
-            shape: Arc::new([]),
+            timer_list: Arc::new([]),
             bounds: vec![0],
             latest: vec![0],
         }
@@ -55,7 +55,7 @@ impl Zone {
     fn with_first(&self, timer: usize) -> Self {
         let (size, first) = (self.latest.len(), timer + 1);
         let mut part = Self {
-            shape: Arc::clone(&self.shape),
+            timer_list: Arc::clone(&self.timer_list),
             bounds: self.bounds.clone(),
             latest: self.latest.clone(),
         };
@@ -71,27 +71,28 @@ impl Zone {
         part
     }
 
-    fn renamed(&self, images: &[Id], all: &Shape) -> Self {
+    fn renamed(&self, images: &[Id], all: &TimerList) -> Self {
         let source = |id: Id| images.iter().position(|it| *it == id);
-        let shape: Shape = all
+        let timer_list: TimerList = all
             .iter()
             .filter(|it| source(it.0).is_some())
             .copied()
             .collect();
-        self.moved(0, &shape, |id, span| {
+        self.moved(0, &timer_list, |id, span| {
             source(id).map(|it| it + 1).ok_or(span)
         })
     }
 
-    /// Builds the zone for `shape`, with position `now` as the new present. For each timer, `kept`
-    /// returns `Ok(old position)` to keep its expiry, or `Err(remaining time)` to set a new one.
+    /// Builds the zone for `timer_list`, with position `now` as the new present. For each timer,
+    /// `kept` returns `Ok(old position)` to keep its expiry, or `Err(remaining time)` to set a new
+    /// one.
     fn moved(
         &self,
         now: usize,
-        shape: &Shape,
+        timer_list: &TimerList,
         kept: impl Fn(Id, Span) -> Result<usize, Span>,
     ) -> Self {
-        let timers = shape.iter().map(|(id, span)| match kept(*id, *span) {
+        let timers = timer_list.iter().map(|(id, span)| match kept(*id, *span) {
             Ok(position) => (position, 0, 0),
             Err(left) => (now, i64::from(left.least), i64::from(left.most)),
         });
@@ -108,7 +109,7 @@ impl Zone {
         let latest =
             (sources.iter()).map(|(at, _, most)| self.latest[*at] + most - self.latest[now]);
         Self {
-            shape: Arc::clone(shape),
+            timer_list: Arc::clone(timer_list),
             bounds,
             latest: latest.collect(),
         }
@@ -120,8 +121,8 @@ impl Zone {
 pub struct Firing {
     /// The source zone and the index of the timer that fires. `None` for the stabilisation step.
     pub fired: Option<(u32, u32)>,
-    /// The id of the `Shape` that lists the timers pending after the step.
-    pub shape: u32,
+    /// The id of the list of timers pending after the step.
+    pub timer_list: u32,
     /// The timers that the step starts or restarts, as the id of an interned list.
     pub set: u32,
     /// A mask of the pending timers whose expiry is not tracked: see "Free timers" in `graph`.
@@ -130,13 +131,13 @@ pub struct Firing {
     pub restarts: bool,
 }
 
-/// Interns zones and lists of timers (`Shape`). Ids start at 0.
+/// Interns zones and lists of timers. Ids start at 0.
 #[derive(Default)]
 pub struct Zones {
     zones: Vec<Arc<Zone>>,
     numbers: HashMap<Arc<Zone>, u32>,
-    shapes: Vec<Shape>,
-    shape_numbers: HashMap<Shape, u32>,
+    timer_lists: Vec<TimerList>,
+    timer_list_ids: HashMap<TimerList, u32>,
     successors: HashMap<Firing, u32>,
 }
 
@@ -156,9 +157,10 @@ impl Zones {
     }
 
     /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. The copy orders its
-    /// timers as the list `shape` does. That list must contain every id in `images`.
-    pub fn renamed(&mut self, zone: u32, images: &[Id], shape: u32) -> u32 {
-        let image = self.zones[zone as usize].renamed(images, &self.shapes[shape as usize]);
+    /// timers as the list `timer_list` does. That list must contain every id in `images`.
+    pub fn renamed(&mut self, zone: u32, images: &[Id], timer_list: u32) -> u32 {
+        let image =
+            self.zones[zone as usize].renamed(images, &self.timer_lists[timer_list as usize]);
         intern((&mut self.zones, &mut self.numbers), Arc::new(image))
     }
 
@@ -171,7 +173,7 @@ impl Zones {
                 .iter()
                 .zip(&inner.bounds)
                 .all(|(wide, own)| wide >= own)
-                && outer.shape == inner.shape
+                && outer.timer_list == inner.timer_list
         }
     }
 
@@ -186,19 +188,22 @@ impl Zones {
                 .map(|it| *it.0.max(it.1)),
         );
         let hull = Zone {
-            shape: Arc::clone(&one.shape),
+            timer_list: Arc::clone(&one.timer_list),
             latest: bounds.iter().step_by(one.latest.len()).copied().collect(),
             bounds,
         };
         intern((&mut self.zones, &mut self.numbers), Arc::new(hull))
     }
 
-    pub fn timers(&self, shape: u32) -> Shape {
-        Arc::clone(&self.shapes[shape as usize])
+    pub fn timers(&self, timer_list: u32) -> TimerList {
+        Arc::clone(&self.timer_lists[timer_list as usize])
     }
 
-    pub fn shape(&mut self, shape: Shape) -> u32 {
-        intern((&mut self.shapes, &mut self.shape_numbers), shape)
+    pub fn intern_timers(&mut self, timer_list: TimerList) -> u32 {
+        intern(
+            (&mut self.timer_lists, &mut self.timer_list_ids),
+            timer_list,
+        )
     }
 
     /// Returns the zone after `firing`. `set` is the list that [`Firing::set`] refers to. It must
@@ -215,13 +220,15 @@ impl Zones {
             None => (Zone::empty(), 0),
         };
         let is_free = |at: usize| firing.free.unbounded_shr(at as u32) & 1 == 1;
-        let pending = self.shapes[firing.shape as usize].iter().enumerate();
-        let shape: Shape = pending
+        let pending = self.timer_lists[firing.timer_list as usize]
+            .iter()
+            .enumerate();
+        let timer_list: TimerList = pending
             .filter(|(at, _)| !is_free(*at))
             .map(|it| *it.1)
             .collect();
-        let mut next = part.moved(now, &shape, |id, span| {
-            match part.shape.iter().position(|it| it.0 == id) {
+        let mut next = part.moved(now, &timer_list, |id, span| {
+            match part.timer_list.iter().position(|it| it.0 == id) {
                 _ if set.contains(&id) => Err(span),
                 Some(timer) => Ok(timer + 1),
                 None => Err(span.begun()),

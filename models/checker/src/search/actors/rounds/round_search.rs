@@ -12,7 +12,7 @@ use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{at, locals};
 use crate::search::synchronous::Mask;
 
-pub struct StartSearch {
+pub struct RoundSearch {
     pub search: Subsumption,
     /// The properties for which this search found a possibly spurious example or counterexample.
     pub suspected: Mask,
@@ -23,13 +23,13 @@ pub struct StartSearch {
     is_taken: Vec<bool>,
 }
 
-impl StartSearch {
+impl RoundSearch {
     pub fn new(steps: &mut RoundSteps<'_>, start: &[Id], merges: bool) -> Result<Self, Declined> {
         let mut search =
             Subsumption::new(steps.cache(), Moves::new(locals(start).len()), (start, &[]));
         search.merges = merges;
         search.keep(steps)?;
-        let suspected = steps.cache().shown_by_members(start);
+        let suspected = steps.cache().witnessed_by_members(start);
         Ok(Self {
             search,
             suspected,
@@ -49,7 +49,7 @@ impl StartSearch {
             let (id, is_new) = self.search.propose(steps.cache(), &self.parent, *step);
             self.suspected |= steps.step(step.step).outcome.violated;
             if is_new {
-                self.suspected |= steps.cache().shown_by_members(&self.search.tuple);
+                self.suspected |= steps.cache().witnessed_by_members(&self.search.tuple);
                 if !std::mem::replace(at(&mut self.is_taken, step.step), true)
                     || id.is_power_of_two()
                 {
@@ -77,10 +77,10 @@ impl StartSearch {
         let slots = bits::members(&search.network);
         let envelopes = slots
             .map(|it| search.moves.envelopes[it as usize])
-            .chain(steps.pool.iter().flatten().copied())
+            .chain(steps.cross_round_messages.iter().flatten().copied())
             .take_while(|_| has_network)
             .collect_vec();
-        match cache.model.judge((&tuple, &envelopes), &[], 0) {
+        match cache.model.evaluate((&tuple, &envelopes), &[], 0) {
             (true, _) => Ok(()),
             (false, _) => Err(Declined::new(
                 "the boundary excludes a state: use `ModelCheck::bound` instead",

@@ -42,13 +42,13 @@ struct Labels {
     longest: Vec<i64>,
 }
 
-struct Judge<'a, 'b> {
+struct LivenessSearch<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
     /// The roots still to visit, each with the estimated size of the states that lead to it.
     roots: VecDeque<(Node, usize)>,
     /// For each node on the DFS stack, its maximum arrival time and a size estimate as in `roots`.
-    way: Vec<(i64, usize)>,
+    path_totals: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.
     lasso: Option<(Node, Vec<Edge>)>,
@@ -68,14 +68,17 @@ pub fn visit(
     start: Node,
 ) -> Result<(i64, Node), Ending> {
     let deadline = walker.graph.goal.deadline.unwrap_or(UNBOUNDED);
-    let (mut judge, mut worst) = (Judge::new(walker, &mut results.labels), (NEVER, start));
-    judge.roots.push_back((start, 0));
-    while let Some((root, novelty)) = judge.roots.pop_front() {
-        judge.way = vec![(0, novelty)];
-        let visited = results.tarjan.visit(root, &mut judge);
-        if let Some((node, cycle)) = judge.lasso.take() {
-            let stem = judge.walker.run_to(node, usize::MAX)?;
-            let cycle = judge.walker.segments(node, &cycle);
+    let (mut search, mut worst) = (
+        LivenessSearch::new(walker, &mut results.labels),
+        (NEVER, start),
+    );
+    search.roots.push_back((start, 0));
+    while let Some((root, novelty)) = search.roots.pop_front() {
+        search.path_totals = vec![(0, novelty)];
+        let visited = results.tarjan.visit(root, &mut search);
+        if let Some((node, cycle)) = search.lasso.take() {
+            let stem = search.walker.run_to(node, usize::MAX)?;
+            let cycle = search.walker.segments(node, &cycle);
             let steps = match cycle.is_empty() {
                 true => Some((
                     schedule::finite(&stem),
@@ -89,21 +92,21 @@ pub fn visit(
         }
         match visited {
             Err(Stop::Ended(ending)) => return Err(ending),
-            Ok(()) if judge.longest(root) <= deadline => {}
+            Ok(()) if search.longest(root) <= deadline => {}
             Ok(()) | Err(Stop::Late) => {
-                let most = judge
+                let most = search
                     .walker
                     .context
                     .monitor
                     .settings
                     .scaled_by_memory(LATE_RUN_MAX);
                 return Err(Ending::Violated(Some(
-                    judge.run_beyond(root, deadline, most)?,
+                    search.run_beyond(root, deadline, most)?,
                 )));
             }
         }
-        if judge.longest(root) > worst.0 {
-            worst = (judge.longest(root), root);
+        if search.longest(root) > worst.0 {
+            worst = (search.longest(root), root);
         }
     }
     Ok(worst)
@@ -114,8 +117,8 @@ pub fn worst_run(mut walker: Walker<'_, '_>, start: Node) -> Result<Steps, Endin
     let (mut results, most) = (Results::default(), walker.context.depth_max());
     let (time, root) = visit(walker.borrowed(), &mut results, start)?;
     match time {
-        NEVER | UNBOUNDED => Err(Ending::Unshown),
-        _ => Judge::new(walker, &mut results.labels).run_beyond(root, time - 1, most),
+        NEVER | UNBOUNDED => Err(Ending::NotReplayable),
+        _ => LivenessSearch::new(walker, &mut results.labels).run_beyond(root, time - 1, most),
     }
 }
 
@@ -148,13 +151,13 @@ fn path_within(component: &Component<'_, Edge>, from: Node, to: Node) -> Vec<Edg
     path_to(&parents, to)
 }
 
-impl<'a, 'b> Judge<'a, 'b> {
+impl<'a, 'b> LivenessSearch<'a, 'b> {
     fn new(walker: Walker<'a, 'b>, labels: &'a mut Labels) -> Self {
         Self {
             walker,
             labels,
             roots: VecDeque::new(),
-            way: Vec::new(),
+            path_totals: Vec::new(),
             lasso: None,
         }
     }
@@ -204,14 +207,14 @@ impl<'a, 'b> Judge<'a, 'b> {
     }
 }
 
-impl Digraph<Edge> for Judge<'_, '_> {
+impl Digraph<Edge> for LivenessSearch<'_, '_> {
     type Stop = Stop;
 
     fn edges(&mut self, node: Node, depth: usize, edges: &mut Vec<Edge>) -> Result<(), Stop> {
         if self.lasso.is_some() {
             return Err(Stop::Ended(Ending::Violated(None)));
         }
-        let (first, (time, mut novelty)) = (edges.len(), self.way[depth]);
+        let (first, (time, mut novelty)) = (edges.len(), self.path_totals[depth]);
         let Labels {
             reachability,
             is_entered,
@@ -233,8 +236,8 @@ impl Digraph<Edge> for Judge<'_, '_> {
         }
         self.walker.expand(node, edges).map_err(Stop::Ended)?;
         let time = time + self.walker.wait(node);
-        self.way.truncate(depth + 1);
-        self.way.push((time, novelty));
+        self.path_totals.truncate(depth + 1);
+        self.path_totals.push((time, novelty));
         let is_late = (self.walker.graph.goal.deadline).is_some_and(|deadline| time > deadline);
         if is_late && edges[first..].iter().any(|it| it.is_due) {
             return Err(Stop::Late);

@@ -1,10 +1,12 @@
-//! A message is *spent* if its receiver will ignore it from now on. Searches forget such messages.
+//! A message is *obsolete* if its receiver will ignore it from now on. The user declares such
+//! messages with `ModelCheck::spent`, and searches forget them.
 //!
-//! * **Claim:** forgetting a spent message does not change which combinations of local states and
-//!   histories are reachable.
-//! * **Condition:** the message has no effect in a local state for which it is declared spent, and
-//!   it stays spent after every step from that state.
-//! * **Check:** [`Spent::check`] verifies the condition once the search has found all steps.
+//! * **Claim:** forgetting an obsolete message does not change which combinations of local states
+//!   and histories are reachable.
+//! * **Condition:** the message has no effect in a local state for which it is declared obsolete,
+//!   and it stays obsolete after every step from that state.
+//! * **Check:** [`ObsoleteMessages::check`] verifies the condition once the search has found all
+//!   steps.
 
 use foldhash::HashMap;
 
@@ -14,8 +16,8 @@ use super::{Cache, at};
 use crate::search::actors::Declined;
 
 #[derive(Default)]
-pub struct Spent {
-    /// Caches the model's `is_spent` for each `(local state, envelope)`.
+pub struct ObsoleteMessages {
+    /// Caches the model's `is_obsolete` for each `(local state, envelope)`.
     is_declared: HashMap<(Id, Id), bool>,
     /// The pairs that `is_declared` maps to `true`, in order of discovery.
     pairs: Vec<(Id, Id)>,
@@ -23,19 +25,19 @@ pub struct Spent {
     successors: Vec<Vec<(Id, Event)>>,
 }
 
-impl Spent {
+impl ObsoleteMessages {
     #[inline]
     pub fn contains(&mut self, cache: &Cache, local: Id, envelope: Id) -> bool {
         self.is_declared
             .get(&(local, envelope))
             .copied()
             .unwrap_or_else(|| {
-                let is_spent = cache.model.is_spent(local, envelope);
-                self.pairs.extend(is_spent.then_some((local, envelope)));
+                let is_obsolete = cache.model.is_obsolete(local, envelope);
+                self.pairs.extend(is_obsolete.then_some((local, envelope)));
                 *self
                     .is_declared
                     .entry((local, envelope))
-                    .or_insert(is_spent)
+                    .or_insert(is_obsolete)
             })
     }
 
