@@ -33,7 +33,6 @@ const STYLE: &str = "
 .quorate-diagram .quorate-beat { fill: $ink; opacity: 0; }
 .quorate-diagram .quorate-left { text-anchor: end; }
 .quorate-diagram .quorate-name { font-weight: bold; text-anchor: middle; }
-.quorate-diagram .quorate-number { text-anchor: middle; fill: $faint; }
 .quorate-diagram .quorate-step { text-anchor: end; fill: $faint; }
 .quorate-diagram .quorate-lane { stroke: $lane; stroke-width: 2; }
 .quorate-diagram .quorate-down { stroke: $crash; stroke-width: 1.5; stroke-dasharray: 2 6; }
