@@ -153,7 +153,8 @@ impl Cache {
             let image = cache.image(Part::History, history, by);
             let (views, history) = (cache.views.of(class, by), cache.model.history(image));
             witnessed(&cache.views.of_actors, |at, it| {
-                matches!(it, Clause::Actor(_, is_witness) if is_witness(views[at].as_any(), history))
+                matches!(it, Clause::Actor(_, is_witness)
+                    if is_witness(views[at].as_any(), history))
             })
         })
     }
@@ -171,7 +172,8 @@ impl Cache {
             let witnessed = self.invariantly(&|Self { views, .. }, by| {
                 witnessed(&views.of_actors, |at, it| {
                     let [one, other] = [one, other].map(|it| views.of(it, by)[at].as_any());
-                    matches!(it, Clause::Pair(_, is_witness) if is_witness(one, other) || is_witness(other, one))
+                    matches!(it, Clause::Pair(_, is_witness)
+                        if is_witness(one, other) || is_witness(other, one))
                 })
             });
             *self.views.pairs.entry(key).or_insert(witnessed)
@@ -305,10 +307,10 @@ impl Cache {
     /// Fills in `outcome.violated`. `from` is the actor's state before the step.
     pub(super) fn evaluate_step(&self, from: Id, outcome: Outcome) -> Outcome {
         let [before, after] = [from, outcome.local].map(|it| self.model.state(it));
-        let violated = witnessed(
-            &self.properties.clauses,
-            |_, it| matches!(it, Clause::Step(is_witness) if outcome.changes_state && is_witness(before, after)),
-        );
+        let violated = witnessed(&self.properties.clauses, |_, it| {
+            matches!(it, Clause::Step(is_witness)
+                if outcome.changes_state && is_witness(before, after))
+        });
         Outcome {
             violated,
             ..outcome

@@ -50,7 +50,8 @@ impl<'a> RoundSteps<'a> {
     }
 
     pub fn is_cross_round(&self, id: StepId) -> bool {
-        matches!(self.step(id).event, (actor, Input::Deliver(it)) if self.cross_round_messages[actor].contains(&it))
+        matches!(self.step(id).event, (actor, Input::Deliver(it))
+            if self.cross_round_messages[actor].contains(&it))
     }
 }
 
