@@ -49,7 +49,7 @@
 //! * [`settle`] checks liveness on an unreliable network that may stabilise in any state.
 //! * [`mutant`] injects a bug into a protocol without changing the protocol's code.
 //! * [`mod@entry`] adds a system to the checker's command line.
-//! * [`reduction`] checks that symmetry and removing *spent* (obsolete) messages lose no behaviour.
+//! * [`reduction`] checks that symmetry and removing obsolete messages lose no behaviour.
 //! * [`promises`] checks assertions about single steps, such as when a message may be sent.
 //! * [`refinement`] checks that each step is a sequence of actions of an abstract protocol.
 //! * [`renumbering`] and [`other_words`] renumber ballots and terms to keep the state space finite.

@@ -21,8 +21,9 @@ use crate::reductions::reduction::{KIND, SPENT};
 
 type Build<P, A> = dyn Fn() -> Claimed<System<P, A>>;
 
-/// Runs checks on a `System` wrapped in an `ActorModel`. The Explorer UIs and Stateright run the
-/// wrapper. Quorate's search runs the `System`, and verifies that the wrapper takes the same steps.
+/// The checks of an `ActorSystem`. For speed, Quorate's search runs the underlying `System`, and
+/// verifies that the `ActorModel` takes the same steps. Stateright and the Explorers run the
+/// `ActorModel` itself.
 pub(super) struct ActorChecks<P: Protocol + 'static, A: Application<P> + 'static>(
     pub Rc<Build<P, A>>,
 );
@@ -106,8 +107,8 @@ fn run_on_ids(system: &SystemModel, actors: &dyn Runner, request: &Request<'_>) 
         } else if let (Some(false), Some(address)) = (verdict.holds, &verdict.address)
             && !actors.confirms(verdict.name, address)
         {
-            // After a search, mark the property undecided (`None`). After random walks, leave it
-            // violated, because walks count an undecided property as a pass.
+            // Mark the property as undecided. For random walks, mark it as violated instead,
+            // because they would count an undecided property as a pass.
             verdict.holds = request.settings.options.walks.map(|_| false);
             (verdict.reason).push("The ActorModel does not confirm this run.".to_owned());
         }

@@ -236,8 +236,8 @@ where
     type Classes<P, S> = Quotient<System<P, Adversary<S>>>;
     type State<P, S> = Representative<SystemState<P, Adversary<S>>>;
     let (writer, reader) = (adversary.writer, adversary.reader);
-    // Accurate timers let the processes detect the partition. Only links across the partition can
-    // reach `link_max`, because a timer fires only when all other links are empty.
+    // Accurate timers let the processes detect the partition. They fire only after all deliverable
+    // messages have arrived, so only the links across the partition can fill up.
     let environment = Environment {
         network: NetworkKind::Fifo,
         link_max: 8,
@@ -304,9 +304,9 @@ fn preserves_steps(model: &IdModel<'_>, state: &Representative<IdState>) -> bool
 struct Siege<'a> {
     /// The model. Its first property checks linearizability, and the others check availability.
     subject: &'a dyn Subject,
-    /// The initial state of a run without the write, for `reader_cannot_tell`.
+    /// The initial state of a run without the write.
     without: ids::state::State,
-    /// Returns the status of the read, given the id of an interned `Asked`.
+    /// Extracts the status of the read from the clients' interned state.
     read: &'a dyn Fn(Id) -> Progress,
     reader: ProcessId,
     cut: ProcessSet,

@@ -12,9 +12,8 @@ use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
 
-/// Finds each property's kind, and the *scope* of each predicate: the parts of a state that it
-/// reads. A predicate reports its scope only when it runs, so this function calls each one on an
-/// initial state or a first step. The callback `typed` converts ids to a state of `model`.
+/// Finds each property's kind, and the parts of a state that its predicates read. A predicate
+/// reveals those only when it runs, so this function calls each one once.
 pub(super) fn outlines<M: OfSystem>(
     model: &M,
     properties: &[Property<M>],

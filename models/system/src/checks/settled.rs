@@ -23,7 +23,7 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// This reason makes `run_merging` repeat the check without over-approximation (`Mode::Exact`).
+/// The reason given for a possibly spurious violation. It causes a second, exact search.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
@@ -39,7 +39,8 @@ pub(super) struct Notes {
     endless: Option<PropertyReport>,
     /// The indexes of the invariants that were checked after stabilisation.
     pub evaluated: Vec<usize>,
-    /// True if invariants on pairs of processes were fully checked only with no message in flight.
+    /// True if invariants on pairs of processes were skipped in some states with messages in
+    /// flight.
     pub skips_pairs: bool,
 }
 
@@ -171,8 +172,8 @@ pub(super) fn note_coverage(
             Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
             _ => continue,
         };
-        // Add the line only if the property holds, was expected to hold, and is not vacuous. Other
-        // verdicts have a default explanation, which a non-empty `reason` would hide.
+        // Add the caveat only to an ordinary pass. On any other verdict, it would replace the
+        // default explanation.
         let holding = (report.check.properties.iter_mut())
             .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
         for verdict in holding.filter(|it| it.name == outline.name) {

@@ -14,9 +14,9 @@ use crate::ids::model::{
     Assumption, Class, ClassStep, IdModel, IdRun, Network, Outline, Predicate, Reduction, Subject,
     claimed,
 };
+use crate::ids::obsolete_check::Violation;
 use crate::ids::renumbering::NumberCallbacks;
 use crate::ids::scope::address;
-use crate::ids::spent_check::Violation;
 use crate::ids::state::State;
 use crate::ids::subsumption::Mode;
 use crate::ids::{self, Id, IdSystem};

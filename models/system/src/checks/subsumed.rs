@@ -12,7 +12,7 @@ use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
 use crate::ids::{Scratch, stepper};
 
-/// The state limit of the search in `use_shortest`.
+/// The state limit of the search for a shortest counterexample.
 const SHORTEST_STATES_MAX: usize = 200_000;
 
 /// Details of a subsumption search, for the report.
@@ -26,9 +26,9 @@ pub(super) struct Notes {
     pub liveness: settled::Notes,
 }
 
-/// Checks the properties with [`subsumption::search`]. `Mode::Merging` may visit unreachable
-/// states, so its examples and counterexamples leave a property undecided. After the safety search,
-/// `inspect` is told whether that search was exhaustive.
+/// Checks the properties with [`subsumption::search`]. A merging search may visit unreachable
+/// states, so its counterexamples and examples prove nothing. The callback `inspect` runs after the
+/// safety search, and learns whether it was exhaustive.
 ///
 /// # Errors
 ///
@@ -151,7 +151,7 @@ fn confirmed(
 
 /// Requests a search without subsumption, by returning `Declined`, in two cases:
 /// * No step changes a process, so the properties may hold vacuously.
-/// * A property is undecided because it may read the whole state, and no verdict is unexpected.
+/// * Subsumption could not decide some property, and no other property has failed.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -228,8 +228,8 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Searches without subsumption. Under partial synchrony (`tables.settles`), a reduction such as
-/// symmetry would make this search unsound for liveness. In that case only safety is checked.
+/// Searches without subsumption. If the model uses both partial synchrony and a reduction such as
+/// symmetry, checks only safety, because this search would be unsound for liveness.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

@@ -35,7 +35,7 @@ const WITHOUT_SYMMETRY: &str = "The full search decides liveness only without sy
 pub(crate) trait Built {
     fn subject(&self) -> Box<dyn Subject + '_>;
 
-    /// Keeps spent messages in flight, and adds a property to check that they have no effect. If
+    /// Keeps obsolete messages in flight, and adds a property to check that they have no effect. If
     /// `is_only` is set, all other properties are removed.
     fn whole(self: Box<Self>, is_only: bool) -> Box<dyn Built>;
 
@@ -94,8 +94,8 @@ fn describe<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>) -> RunReport {
     describe_turns(model, run, 1)
 }
 
-/// Calls [`run`] on an `IdModel`. Calls `inspect(is_exhausted)` right after the safety search, so
-/// that `inspect` sees only the steps that this search has cached.
+/// Runs the requested check. Calls `inspect` right after the safety search, before a liveness
+/// search adds steps to the cache. Its argument says whether the safety search was exhaustive.
 fn run_on_ids<'a>(
     request: &Request<'_>,
     mode: Option<Mode>,
@@ -110,8 +110,8 @@ fn run_on_ids<'a>(
     let settles = tables.settles.is_some() && parts.1.iter().any(|it| is_liveness(it.name));
     let is_on_orbits = settles && tables.symmetry.is_some();
     let leaves_bounds = settles && !is_on_orbits;
-    // With symmetry reduction (`is_on_orbits`), liveness needs the subsumption search. Default to
-    // that search (`Mode::Exact`) if a liveness property is expected to fail (`request.target`).
+    // Only the subsumption search can check liveness under symmetry reduction. Choose that search
+    // if the request is to find a liveness violation.
     let needs_tuples = is_on_orbits && request.target.is_some_and(is_liveness);
     let mode = mode.or(needs_tuples.then_some(Mode::Exact));
     let mut report = run(request, parts, describe, |settings| {
@@ -136,8 +136,8 @@ fn run_on_ids<'a>(
             if let Some(symmetry) = &tables.symmetry {
                 symmetry.states.store(0, Ordering::Relaxed);
             }
-            // `inspect` checks the reductions on all cached steps, and must see no step after
-            // stabilisation. If the main search can stabilise, first inspect one that cannot.
+            // The soundness checks (`inspect`) read all cached steps, but apply only to steps
+            // before stabilisation. Run a safety-only search for them first.
             if let Some(inspect) = inspect
                 .as_mut()
                 .filter(|_| leaves_bounds && !is_inspected.get())
@@ -218,8 +218,8 @@ fn admits(subject: &dyn Subject) -> bool {
     admit(subject, usize::MAX).is_ok()
 }
 
-/// Chooses the kind of subsumption search, if any. `Merging` over-approximates and cannot confirm a
-/// violation. `Exact` replaces it if a property is expected to fail (`request.target`).
+/// Chooses the kind of subsumption search, if any. If a violation is expected, the search must be
+/// exact, because a merging search cannot confirm one.
 fn mode(request: &Request<'_>) -> Option<Mode> {
     match request.settings.search {
         Search::Merging if request.target.is_none() => Some(Mode::Merging),
@@ -235,9 +235,9 @@ impl SystemModel {
         built
     }
 
-    /// Checks that spent messages have no effect. Returns the seconds taken and the
+    /// Checks that obsolete messages have no effect. Returns the seconds taken and the
     /// verdict. If the check fails and `options` is given, searches for a counterexample.
-    fn check_spent(
+    fn check_obsolete(
         &self,
         subject: &dyn Subject,
         is_exhausted: bool,
@@ -251,7 +251,7 @@ impl SystemModel {
             let violation = result.violation.map(|found| subject.violation(found));
             (result.messages, violation)
         };
-        // `whole` keeps spent messages. It is built lazily, as only a counterexample needs it.
+        // Build the unreduced model lazily, because only a counterexample needs it.
         let built = OnceCell::new();
         let whole = OnceCell::new();
         let show = || {
@@ -292,30 +292,30 @@ impl SystemModel {
     fn run_instance(&self, request: &Request<'_>, mode: Option<Mode>) -> Report {
         let built = self.selected(&request.settings);
         let subject = &*built.subject();
-        let (mut symmetry, mut spent) = (None, None);
+        let (mut symmetry, mut obsolete) = (None, None);
         // Check the reductions in a callback right after the safety search. These checks read all
         // cached steps, so they must run before a later search caches more.
         let mut inspect = |is_exhausted| {
             let (tables, options) = (subject.system().tables, &request.settings.options);
             symmetry = reduction::symmetry(tables, is_exhausted, || subject.check_symmetry());
             let shows = mode != Some(Mode::Merging) || !admits(subject);
-            spent = self.check_spent(subject, is_exhausted, shows.then_some(options));
+            obsolete = self.check_obsolete(subject, is_exhausted, shows.then_some(options));
         };
-        // A `Confirming` search follows a `Merging` search, which has already checked the
-        // reductions. Skip the repeat if it would delay a liveness verdict (`is_urgent`).
+        // A confirming search follows a merging search, which has already checked the reductions.
+        // Do not repeat those checks if they would delay a liveness verdict.
         let is_urgent =
             mode == Some(Mode::Confirming) && outlines(subject).any(|it| it.kind.is_liveness());
         let inspect = (!is_urgent).then_some(&mut inspect as &mut dyn FnMut(bool));
         let mut report = run_on_ids(request, mode, claimed(subject), inspect);
         let is_full = report.tuples().is_none();
         let check = &mut report.check;
-        // Add the time of the soundness checks. Only a full search has not yet counted that time.
+        // Add the time of the soundness checks. A subsumption search has already included it.
         let mut add_time = |seconds: f64| check.seconds += if is_full { seconds } else { 0.0 };
         symmetry.iter().for_each(|it| add_time(it.seconds));
-        spent.iter().for_each(|it| add_time(it.0));
+        obsolete.iter().for_each(|it| add_time(it.0));
         if let Some(symmetry) = symmetry {
-            // `in_orbits` is the number of states before symmetry reduction. It requires that each
-            // orbit was counted once. Random walks or a failed `SAME_STEPS` check break this.
+            // Report the number of states without symmetry reduction only if each orbit was counted
+            // once. That is not so after random walks, or if the symmetry is unsound.
             let same_steps = check.properties.iter().find(|it| it.name == SAME_STEPS);
             let is_counted = same_steps.is_some_and(|it| it.holds != Some(false))
                 && request.settings.options.walks.is_none();
@@ -323,9 +323,9 @@ impl SystemModel {
             check.unchecked.extend(symmetry.left_out);
             check.properties.push(symmetry.claim);
         }
-        if let Some((_, mut verdict)) = spent {
-            // `address` links to the web Explorer, which cannot replay this counterexample. The run
-            // needs spent messages, and the Explorer keeps those only for mutants.
+        if let Some((_, mut verdict)) = obsolete {
+            // Omit the link to the Explorer. This counterexample delivers obsolete messages, which
+            // the Explorer discards.
             verdict.address = None;
             check.properties.push(verdict);
         }
@@ -382,7 +382,7 @@ impl SystemModel {
             && (self.0)().prefers_merging()
     }
 
-    /// Checks a mutant in which a supposedly spent message has an effect. This needs an
+    /// Checks a mutant in which a supposedly obsolete message has an effect. This needs an
     /// exhaustive search.
     fn run_spent_mutant(&self, mut request: Request<'_>) -> Report {
         request.settings.options.stop_at = None;
@@ -395,7 +395,8 @@ impl SystemModel {
         };
         let mut report = run_on_ids(&request, mode(&request), bare, None);
         let (check, options) = (&mut report.check, &request.settings.options);
-        if let Some((seconds, verdict)) = self.check_spent(subject, check.exhausted, Some(options))
+        if let Some((seconds, verdict)) =
+            self.check_obsolete(subject, check.exhausted, Some(options))
         {
             check.seconds += seconds;
             check.properties.push(verdict);
@@ -403,8 +404,8 @@ impl SystemModel {
         report
     }
 
-    /// Builds the model in which to search for a violation of `property`. For `SPENT`,
-    /// the model must keep spent messages in flight.
+    /// Builds the model in which to search for a violation of `property`. If the property is about
+    /// obsolete messages, the model keeps them in flight.
     fn showing(&self, property: Option<&str>) -> Box<dyn Built> {
         match property {
             Some(SPENT) => (self.0)().whole(false),

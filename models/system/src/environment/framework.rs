@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::{Disk, Environment, Timers};
 
 /// The maximum number of process permutations in a symmetry reduction (7 factorial). Each one needs
-/// its own copy of every process state, message and view.
+/// its own copy of every interned value.
 const PERMUTATIONS_MAX: usize = 5040;
 
 /// The framework that provides the environment of the processes.

@@ -54,7 +54,7 @@ pub enum Campaigns {
 }
 
 /// The network, disks, timers and faults of a model. Most limits disable the actions that would
-/// exceed them. `copies_max` loses messages instead, as does `link_max` with `FullLinks::PushOut`.
+/// exceed them. The limits on duplicates and link capacity can drop messages instead.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Environment {
     /// Delivery guarantees of the network

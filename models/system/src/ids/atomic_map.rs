@@ -1,5 +1,5 @@
-//! A small map that threads share without a lock. Each interned value, such as a process state,
-//! uses one to cache its transitions.
+//! A small lock-free map. Each interned value, such as a process state, caches its transitions in
+//! such a map.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};

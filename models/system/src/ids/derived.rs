@@ -4,7 +4,7 @@ use super::Id;
 use super::atomic_map::AtomicMap;
 use super::index::ID_BITS;
 
-/// The kinds of results that an interned value caches in its `derived` field.
+/// The kinds of results that can be cached for an interned value.
 #[derive(Clone, Copy)]
 pub enum Derived {
     /// The outbox after a list of messages is sent.
@@ -17,11 +17,11 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// The index of an `InternedOutbox`: a copy of the outbox that holds messages, not their ids.
+    /// The outbox, decoded from ids to messages.
     Typed,
-    /// The view after a request is submitted.
+    /// The application's state after a request is submitted.
     Submitted,
-    /// The view after a list of outputs.
+    /// The application's state after it receives a list of outputs.
     Outputs,
     /// The list of the value's permuted copies, one for each permutation of the processes.
     Forms,
@@ -29,9 +29,9 @@ pub enum Derived {
     Numbers,
     /// The value after its ballots or terms are renamed.
     Renamed,
-    /// Like `Sent`, but adds only the messages that `Application::is_recorded` selects.
+    /// The outbox after a send, keeping only the messages that the application records.
     Recorded,
-    /// Like `Sent`, but keeps duplicate messages, because a stabilised network delivers each once.
+    /// The outbox after a send on a stable network, which keeps duplicates and delivers each once.
     SentOnce,
 }
 

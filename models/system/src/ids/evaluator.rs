@@ -20,12 +20,13 @@ use super::{Action, Id, IdSystem, Message};
 /// Up to 64 predicates that read the same parts of a state, and are evaluated together.
 struct Group<T> {
     scope: Scope,
-    /// For each predicate, the index of its property, or its index in `mark`'s `planes`.
+    /// The index by which the caller identifies each predicate.
     indexes: Vec<usize>,
     predicates: Vec<T>,
     /// The predicate inputs that are known to yield no example or counterexample.
     cache: Cache<()>,
-    /// Cached bit masks: of true predicates (`mark`) or of checked messages (`messages`).
+    /// Cached bit masks. For liveness predicates, a bit is a predicate's value. For predicates on
+    /// messages, a bit means that a message was already checked.
     bits: Cache<u64>,
 }
 
@@ -72,7 +73,7 @@ fn add<T>(groups: &mut Vec<Group<T>>, scope: Scope, index: usize, predicate: T) 
     groups[at].predicates.push(predicate);
 }
 
-/// Drops the properties that are not in `open`. The caches stay valid for the remaining properties.
+/// Keeps only the properties in `open`. Their cached results stay valid.
 fn retain<T>(groups: &mut Vec<Group<T>>, open: &[usize]) {
     for group in groups.iter_mut() {
         let mut indexes = group.indexes.iter();
@@ -155,8 +156,8 @@ impl<'a> PropertyEvaluator<'a> {
         retain(&mut self.of_steps, open);
     }
 
-    /// Appends to `witnessed` each state property for which `class.state` is an example or a
-    /// counterexample. Skips the parts that equal those of `parent`, so check `parent` first.
+    /// Evaluates the state properties, and appends those with an example or a counterexample to
+    /// `witnessed`. `parent` must have been evaluated already, because unchanged parts are skipped.
     pub fn state(
         &mut self,
         system: &IdSystem<'_>,
@@ -196,11 +197,11 @@ impl<'a> PropertyEvaluator<'a> {
         }
     }
 
-    /// Appends to `witnessed` each per-message property for which one of `messages` is an example
-    /// or a counterexample.
+    /// Evaluates the properties of single messages, and appends those with an example or a
+    /// counterexample to `witnessed`.
     ///
-    /// `messages` holds `(message, slot)` pairs, where `slot` is the message's index among the
-    /// known messages on its link. One cache entry covers 64 slots, with one bit each.
+    /// Each message comes with its index among the known messages on its link. The cache stores one
+    /// bit for each index.
     pub fn messages(
         &mut self,
         system: &IdSystem<'_>,
@@ -251,8 +252,8 @@ impl<'a> PropertyEvaluator<'a> {
                         None => continue,
                     }
                 }
-                // A `Promise` is an assertion on `Protocol::step`. A step that violates one sets
-                // `has_broken_promise` before it is cached, so a clear flag means no violation.
+                // Assertions on protocol steps run when a step is first cached, and a failure sets
+                // this flag. Until then, there is nothing to report.
                 Reads::Promise if !system.tables.has_broken_promise.load(Ordering::Relaxed) => {
                     continue;
                 }
@@ -284,8 +285,8 @@ impl<'a> PropertyEvaluator<'a> {
                     Plane::Trigger(property, _) => self.outlines[property].trigger.as_ref(),
                     Plane::Bound(property) => self.outlines[property].bound.as_ref(),
                 });
-                // Only the `AllButNetwork` cache stores a predicate's value, which liveness needs.
-                // Treat every other scope as `UNKNOWN`, which disables caching.
+                // Liveness needs each predicate's value, which is cached only for predicates that
+                // read everything but the network. Evaluate all others without a cache.
                 let scope = Some(scope).filter(|scope| scope.reads == Reads::AllButNetwork);
                 let scope = scope.unwrap_or(Scope::UNKNOWN);
                 add(&mut self.planes, scope, index, Predicate::In(plane));
@@ -390,8 +391,8 @@ fn for_each_set(mut bits: u64, count: usize, mut visit: impl FnMut(usize)) {
     }
 }
 
-/// Calls `visit` with a cache key for each part of `state` that a predicate reads: for example,
-/// each pair of processes for `Reads::EachPair`. May skip parts that `new` does not mark changed.
+/// Calls `visit` with a cache key for each part of `state` that a predicate reads, such as each
+/// pair of processes. May skip the parts that have not changed.
 #[inline]
 fn new_arguments(
     system: &IdSystem<'_>,

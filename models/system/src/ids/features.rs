@@ -22,9 +22,9 @@ pub fn are_exercised_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // Caches the `signs` that each step exercises. The key always includes the acting process's
-    // state, because that state matters even if the step leaves it unchanged. For example, a Raft
-    // server's state decides whether the server grants a pre-vote.
+    // Caches the features that each step exercises. The key includes the acting process's state
+    // even if the step does not change it. For example, that state decides whether a Raft server
+    // grants a pre-vote.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -53,7 +53,8 @@ pub fn are_exercised_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // The search skips some `Stabilise` steps. If the model has any, "not found" is inconclusive.
+    // This search skips some ways to stabilise, so it cannot rule out a run of a model that
+    // stabilises.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

@@ -12,7 +12,7 @@ use super::state::parts;
 /// One thread's invariant checker. It caches results per process state, or per pair of them.
 pub struct Invariants<'a> {
     subject: &'a dyn Subject,
-    /// The indexes of the properties that are still evaluated.
+    /// The indexes of the invariants that have not been violated yet.
     open: Vec<usize>,
     reads_pairs: bool,
     /// The pairs of process states that are known to satisfy every invariant in `open`. A single
@@ -50,8 +50,8 @@ impl<'a> Invariants<'a> {
 
     /// Checks a state of the stabilised system, and appends the violated invariants to `violated`.
     ///
-    /// `changed = Some(p)` means that only process `p` differs from an already checked state. The
-    /// cache lookup then covers only `p` and the pairs that include `p`.
+    /// If only one process differs from an already checked state, pass it as `changed` to save
+    /// time.
     #[inline]
     pub fn check(&mut self, state: &[Id], changed: Option<ProcessId>, violated: &mut Vec<usize>) {
         if self.open.is_empty() {

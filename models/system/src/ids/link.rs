@@ -124,8 +124,8 @@ pub fn crash_losses<H: Handle>(in_flight: &[H], kind: NetworkKind) -> Vec<Vec<H>
     losses.map(|tails| tails.concat()).collect()
 }
 
-/// Returns `(kept, lost)`. Each link keeps its newest messages: up to `link_max` spent ones
-/// and up to `link_max` others. A spent message thus never displaces a useful one.
+/// Drops the oldest messages of each overfull link, and returns `(kept, lost)`. Obsolete messages
+/// are limited separately, so they never displace useful ones.
 pub fn push_out<H: Handle>(
     in_flight: &[H],
     link_max: u8,

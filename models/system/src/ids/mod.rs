@@ -1,6 +1,6 @@
 //! Runs and searches a system on interned ids. This code is not generic, so it is compiled once.
 //!
-//! Each distinct process state, outbox, message and view has an [`Id`] and a
+//! Each distinct process state, outbox, message and application state (`View`) has an [`Id`] and a
 //! record in the [`Tables`]. A system state is a short vector of ids ([`state`]). A step looks up
 //! the successor of each affected id in a cache. On a miss, it runs the protocol or the application
 //! through [`Callbacks`].
@@ -28,14 +28,14 @@ pub mod invariants;
 pub mod link;
 pub mod model;
 mod number_tables;
+mod obsolete;
+pub mod obsolete_check;
 pub mod orbits;
 pub mod permutations;
 pub mod record_cache;
 pub mod renumbering;
 pub mod scope;
 pub mod settling;
-mod spent;
-pub mod spent_check;
 pub mod state;
 pub mod stepper;
 mod steps;
@@ -45,13 +45,13 @@ mod time;
 mod tuples;
 
 use model::Network;
+use obsolete::RuleCache;
+use obsolete_check::Probed;
 use record_cache::RecordCache;
 use renumbering::NumberCache;
-use spent::PastCache;
-use spent_check::Probed;
 use tables::Tables;
 
-/// Identifies an interned value within one system: a process state, outbox, view,
+/// Identifies an interned value within one system: a process state, outbox, application state,
 /// message, timer, request or list.
 pub type Id = u32;
 
@@ -131,7 +131,7 @@ pub enum ViewUpdate {
     Outputs(Id),
 }
 
-/// The part of the state that `Callbacks::past` inspects to decide whether a message is spent.
+/// The parts of a state that determine whether a message is obsolete.
 #[derive(Clone, Copy, Debug)]
 pub enum RuleOperand {
     Sender,
@@ -158,7 +158,7 @@ pub trait Callbacks {
 
     fn step(&self, process: Id, input: Input) -> Outcome;
 
-    /// Returns the id of the updated view.
+    /// Applies `update` to the application's state.
     fn view_after(&self, view: Id, update: ViewUpdate) -> Id;
 
     /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
@@ -182,10 +182,10 @@ pub trait Callbacks {
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Copies `view`, with the post-stabilisation client at step `stage`.
+    /// Copies the application's state, and sets the progress of its post-stabilisation client.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
-    /// Whether `scoped::recorded` properties can see `message`.
+    /// See [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 
     /// Calls [`crate::Application::merge_key`], which limits the states that a search may merge.
@@ -194,17 +194,17 @@ pub trait Callbacks {
     /// Estimates how far `part` has advanced. States with less progress are expanded first.
     fn progress(&self, part: Part) -> u32;
 
-    /// Evaluates the application's rules for spent messages. `parts` holds states of `operand`.
-    /// Sets bit `r` of `rules[i]` if state `parts[i]` meets rule `r`'s condition for `message`.
+    /// Evaluates the application's rules for obsolete messages on several states (`parts`) of the
+    /// sender, receiver or application. Writes a bit mask of the matching rules for each state.
     fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]);
 
-    /// Returns copies of `sent` whose ballots or terms differ, to test the spent-message rules.
+    /// Returns copies of `sent` whose ballots or terms differ, to test the obsolete-message rules.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
     /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
     fn state_hash(&self, process: Id) -> u128;
 
-    /// Delivers `messages` to a copy of `process`. Stops if a delivery does more than send replies.
+    /// Tests whether delivering `messages` to `process` has any effect other than replies.
     fn probe(&self, process: Id, messages: &[Id]) -> Probed;
 
     /// Permutes the process ids in `part`. The system must use symmetry reduction.
@@ -230,7 +230,7 @@ pub struct IdSystem<'a> {
 /// Per-thread caches, buffers and options for stepping an [`IdSystem`].
 #[derive(Default)]
 pub struct Scratch {
-    past: PastCache,
+    past: RuleCache,
     numbers: NumberCache,
     /// A buffer for the result of a trial step, which tests whether a delivery changes the state.
     trial: Vec<Id>,
@@ -239,8 +239,8 @@ pub struct Scratch {
     /// If set, the predicates that decide whether a timer may fire cannot read the network. The
     /// subsumption search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// If set, the view ignores outputs until the post-stabilisation client's
-    /// first request. Set only after stabilisation, and only if no goal reads the view.
+    /// Whether the application ignores outputs until its post-stabilisation client starts. This
+    /// saves states, and is allowed only if no liveness goal reads the application's state.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,

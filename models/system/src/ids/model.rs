@@ -49,8 +49,8 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// True if `state`, restricted to `processes`, is an example or a counterexample for
-    /// `property`. The property's `Scope` must allow omitting the other processes.
+    /// Evaluates `property` on the given processes only. True if they provide an example or a
+    /// counterexample. The property must not need the other processes.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -64,7 +64,7 @@ pub trait Subject: Sync {
     fn describe(&self, run: &IdRun) -> RunReport;
 
     /// See [`crate::Violation::sentences`].
-    fn violation(&self, violation: super::spent_check::Violation) -> Vec<String>;
+    fn violation(&self, violation: super::obsolete_check::Violation) -> Vec<String>;
 
     /// See [`crate::System::check_symmetry`].
     fn check_symmetry(&self) -> Option<Vec<String>>;
@@ -232,7 +232,7 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// Finds the first fairness class of `action`. `assumptions` is the number of assumptions.
+    /// The fairness class of `action` under the first assumption that covers it.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -384,13 +384,13 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
     (model.model.0).evaluate(Class::of(state), Network::Shown, &[predicate]) != 0
 }
 
-/// True if a step property must be evaluated on stuttering steps too, given the data it depends on.
+/// Whether a step property must also be evaluated on stuttering steps.
 #[inline]
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // `Promise` means an assertion about each `Protocol::step` call, not the Paxos message. A
-        // failing call sets this flag before its result is cached, so no violation is missed.
+        // Assertions on protocol steps run when a step is first cached, and a failure sets this
+        // flag. Until then, there is nothing to report.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -23,15 +23,15 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: AtomicMap<1, 16>,
-    /// Caches the renaming for states that contain exactly these numbers. The key combines the
-    /// requested `Form` with the state's `Counters::crashes` and `Counters::stable`.
+    /// Caches the renaming for states that contain exactly these numbers. The renaming also depends
+    /// on the requested form, the crash count, and whether the system has stabilised.
     pub renamings: AtomicMap<1, 4>,
 }
 
 pub struct RenamingRecord {
     /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
-    /// Caches the results of `NumberTables::restricted`, keyed by the id of the `NumberSet`.
+    /// Caches the restriction of this renaming to each set of numbers.
     restrictions: AtomicMap<1, 16>,
 }
 

@@ -94,12 +94,10 @@ impl<'a> IdSystem<'a> {
         permuted
     }
 
-    /// Applies the permutation at index `at` to `process`.
     pub fn permuted_process(&self, process: Id, at: usize) -> Id {
         self.process_forms(process).all[at]
     }
 
-    /// Applies the permutation at index `at` to `view`.
     pub fn permuted_view(&self, view: Id, at: usize) -> Id {
         self.view_forms(view).all[at]
     }
@@ -158,8 +156,8 @@ impl<'a> IdSystem<'a> {
         (cut, counters.campaigned.permuted(to))
     }
 
-    /// Returns the permuted copies of a value, and caches them in `derived`. The cached list has
-    /// one extra entry at the end: the copy with the smallest hash.
+    /// Returns the permuted copies of a value, and caches them. The cached list ends with an extra
+    /// entry: the copy with the smallest hash.
     #[inline]
     fn forms<const INLINE: usize>(
         &self,

@@ -15,7 +15,7 @@ pub struct Symmetry {
     pub interchangeable: Vec<ProcessSet>,
     /// Every permutation that preserves those sets, with its inverse. The identity comes first.
     pub permutations: Vec<(Permutation, Permutation)>,
-    /// Caches the permutations that sort the processes by `Ranks`, as an interned list of indexes.
+    /// Caches the permutations that sort the processes, for each way in which they can be ranked.
     pub sorting: Memo<Ranks, Id>,
     /// The number of states covered so far, counting all distinct permutations of each state.
     pub states: AtomicUsize,
@@ -27,7 +27,7 @@ pub struct Symmetry {
     pub left_out: Vec<&'static str>,
 }
 
-/// For each process, how many interchangeable processes have a smaller signature (see `orbits`).
+/// The rank of each process among its interchangeable peers, ordered by a symmetric hash.
 pub type Ranks = [u8; PROCESSES_MAX as usize];
 
 impl Symmetry {

@@ -11,17 +11,16 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Weak};
 
-/// The parts of a state that a predicate reads. With `EachProcess`, for example, an invariant is
-/// violated if any single process violates it. The search then needs to evaluate the predicate only
-/// when it meets a new process state.
+/// The parts of a state that a predicate reads. The search evaluates the predicate only when it
+/// meets a new value of those parts.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
     /// The whole state. The predicate's results are not cached.
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// The states of all running processes, and the progress of the `NewWork` client. That client
-    /// submits requests once faults end. Only liveness goals use this variant.
+    /// The running processes, and the client that starts after faults end. Only liveness goals use
+    /// this variant.
     Running,
     View,
     EachProcess,
@@ -29,15 +28,15 @@ pub enum Reads {
     EachPair,
     /// Each message in flight, with its sender and its receiver.
     EachMessage,
-    /// The view, and the messages that `Application::is_recorded` selects.
+    /// The application's state, and the messages that the application records.
     Recorded,
     /// The process that a step changes, before and after the step.
     ProcessStep,
-    /// Only the result of one [promise](crate::promises).
+    /// Only the result of one [assertion on protocol steps](crate::promises).
     Promise,
-    /// The predicate is the built-in check that renumbering ballots or terms preserves transitions.
-    /// The vector identifies the check's fairness assumptions by their `Fairness::class` addresses.
-    /// If the search has the same assumptions, it runs the check directly on interned ids.
+    /// Marks the built-in check that renumbering ballots or terms preserves transitions. The search
+    /// has a faster version of this check, which it uses if the fairness assumptions match. The
+    /// vector holds the addresses of the assumptions' functions.
     SameSteps(Vec<usize>),
 }
 
@@ -72,13 +71,13 @@ impl Scope {
 pub enum Reply {
     #[default]
     Opaque,
-    /// The predicate has no scope, but calls a predicate that has one.
+    /// The predicate does not declare what it reads, but calls a predicate that does.
     Wrapper,
     Scoped(Scope),
 }
 
 thread_local! {
-    /// The address of the predicate whose scope this thread is querying, if any.
+    /// The address of the predicate that this thread is asking what it reads, if any.
     static ASKED: Cell<Option<usize>> = const { Cell::new(None) };
     static REPLY: Cell<Reply> = const { Cell::new(Reply::Opaque) };
 }
@@ -88,8 +87,8 @@ pub fn address<F: ?Sized>(function: &Arc<F>) -> usize {
     Arc::as_ptr(function).addr()
 }
 
-/// Returns the scope of the predicate at this [`address`]. `call` must invoke the predicate with
-/// valid arguments, because a predicate without a scope is evaluated as usual.
+/// Asks the predicate at this [`address`] which parts of a state it reads. `call` must pass valid
+/// arguments, because an ordinary predicate ignores the question and runs normally.
 pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     let outer = (ASKED.replace(Some(predicate)), REPLY.take());
     let called = catch_unwind(AssertUnwindSafe(call));
@@ -98,8 +97,8 @@ pub fn ask(predicate: usize, call: &dyn Fn() -> bool) -> Reply {
     called.map_or_else(|panic| resume_unwind(panic), |_| reply)
 }
 
-/// If `ask` is querying the address `predicate`, stores `reply()` and returns `true`. Every scoped
-/// predicate calls this function first, and returns immediately if the result is `true`.
+/// Answers [`ask`] if it is querying this predicate, and returns whether it was. A predicate that
+/// declares what it reads calls this first, and skips its own body if the result is `true`.
 pub fn replies(predicate: usize, reply: &dyn Fn() -> Reply) -> bool {
     let Some(asked) = ASKED.get() else {
         return false;

@@ -20,8 +20,8 @@ use super::tables::{PartialSynchrony, Tables};
 use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
-    /// True if the system has stabilised or exceeded its crash limits. Safety checks then cover
-    /// only the `Invariants` of running processes. Always false if `self.settles` is `None`.
+    /// True if a partially synchronous system has stabilised or exceeded its crash limits. From
+    /// then on, the only safety checks are the invariants on running processes.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -45,7 +45,7 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// True if `state` has stabilised. Always false if `tables.settles` is `None`.
+    /// True if the system is partially synchronous and has stabilised.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable
@@ -81,7 +81,7 @@ impl IdSystem<'_> {
         processes.filter(|it| !it.is_up).map(|it| it.id).collect()
     }
 
-    /// Implements [`IdSystem::actions`] for a system that was set up with `settle`.
+    /// Lists the enabled actions of a partially synchronous system.
     pub(super) fn settling_actions(
         &self,
         settles: &PartialSynchrony,
@@ -96,8 +96,8 @@ impl IdSystem<'_> {
             }
             let mut new = Vec::new();
             self.callbacks.new_requests(state, &mut new);
-            // After the post-stabilisation client's first request (`stage > 0`), its requests in
-            // `new` take priority over timeouts and retries.
+            // Once the post-stabilisation client has started, its requests take priority over
+            // timeouts and retries.
             if new.is_empty() || self.stage(state) == 0 {
                 self.timeouts(state, scratch, actions);
                 let mut requests = Vec::new();

@@ -1,5 +1,5 @@
-//! Lays out a state as a slice of `u32`s. The id of the view comes first.
-//! Then come two `u32`s that encode [`Counters`], one id per process, and one id per outbox.
+//! Lays out a state as a slice of `u32`s. The id of the application's state comes first. Then come
+//! two `u32`s that encode [`Counters`], one id per process, and one id per outbox.
 
 use std::hash::{Hash, Hasher};
 

@@ -3,7 +3,7 @@
 use quorate::protocol::ProcessId;
 
 use super::derived::Derived;
-use super::spent::Touched;
+use super::obsolete::Touched;
 use super::state::{self, Counters, State, VIEW, cut_bits, parts, parts_mut};
 use super::{Action, Id, IdEvent, IdSystem, Input, Message, Scratch, ViewUpdate, link};
 use crate::environment::cuts::{cuts, one_way_cuts};
@@ -249,7 +249,8 @@ impl IdSystem<'_> {
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// Leaves all processes unchanged. If `action` has an input for a process, returns that input.
+    /// Applies `action` to the network and the fault counters. Returns the input for a process, if
+    /// any, which the caller must apply.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -336,17 +337,17 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Under `FullLinks::PushOut`, drops the oldest messages of overfull links. The caller must run
-    /// `forget` first, so that spent messages do not displace useful ones.
+    /// Drops the oldest messages of overfull links, if the environment says so. Discard obsolete
+    /// messages first, so that they do not displace useful ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);
         if link_max == 0 || tables.environment.full_links != FullLinks::PushOut {
             return;
         }
-        // Normally, only the outgoing links of `actor` can overflow. With `keeps_spent`, each link
-        // also holds spent messages, up to a separate limit. Check every link in that case,
-        // because a step can make other senders' messages spent.
+        // Normally, only the acting process's outgoing links can overflow. If obsolete messages are
+        // kept, check every link: they have their own limit, and any message may have become
+        // obsolete.
         let senders = match actor.filter(|_| !tables.forgetting.keeps_spent) {
             Some(actor) => actor.index()..actor.index() + 1,
             None => 0..tables.process_count,

@@ -1,4 +1,4 @@
-//! Interns process states, messages, outboxes and views, and caches their transitions.
+//! Interns process states, messages, outboxes and application states, and caches their transitions.
 
 use std::hash::{Hash, Hasher};
 use std::sync::OnceLock;
@@ -30,7 +30,7 @@ pub struct Tables {
     pub triggers_are_stable: bool,
     /// Whether only the first process may start elections.
     pub has_one_campaigner: bool,
-    /// True once a step has violated a [promise](crate::promises), an assertion on protocol steps.
+    /// True once an [assertion on protocol steps](crate::promises) has failed.
     pub has_broken_promise: AtomicBool,
     /// The partial synchrony settings, if [`crate::settle`] was called.
     pub settles: Option<PartialSynchrony>,
@@ -49,24 +49,25 @@ pub struct PartialSynchrony {
     pub tolerated: Vec<ProcessSet>,
     /// Whether clients retry some requests after stabilisation.
     pub retries: bool,
-    /// The total number of requests and responses of the `NewWork` client, or 0 if there is none.
+    /// The total number of requests and responses of the post-stabilisation client, or 0 without
+    /// one.
     pub last_stage: u8,
     /// Whether the safety search defaults to `Mode::Merging`, which over-approximates.
     pub prefers_merging: bool,
-    /// Disables the `Stabilise` action, and the crashes that `tolerated` allows beyond the budget.
+    /// Temporarily disables stabilisation, and the crashes beyond the budget that precede it.
     pub is_paused: AtomicBool,
 }
 
-/// The settings for discarding spent messages and messages that the network always loses.
+/// The settings for discarding obsolete messages and messages that the network always loses.
 #[derive(Clone, Copy)]
 pub struct Forgetting {
-    /// Whether lost and spent messages are removed from states.
+    /// Whether lost and obsolete messages are removed from states.
     pub is_on: bool,
-    /// The number of rules by which the application declares messages spent.
+    /// The number of rules by which the application declares messages obsolete.
     pub rules: usize,
-    /// Whether any of the `rules` reads the view.
+    /// Whether any rule reads the application's state.
     pub by_view: bool,
-    /// Whether spent messages stay in flight. Set by [`crate::System::whole`].
+    /// Whether obsolete messages stay in flight. Set by [`crate::System::whole`].
     pub keeps_spent: bool,
 }
 
@@ -100,12 +101,12 @@ pub struct Timer {
     pub may_be_withheld: bool,
 }
 
-/// One value of `Application::View`.
+/// One state of the application.
 pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// The progress of the [`crate::NewWork`] client: its number of requests and responses so far.
+    /// The number of requests and responses of the post-stabilisation client so far.
     pub stage: u8,
     pub derived: AtomicMap<1, 4>,
 }
@@ -128,7 +129,7 @@ pub struct OutboxRecord {
     pub in_flight: SmallVec<[Message; 4]>,
     /// Whether a link has more messages than the environment allows.
     pub is_overfull: bool,
-    /// Whether any message in this outbox has `MessageRecord::is_lost` set.
+    /// Whether this outbox has a message that the network always loses.
     pub has_lost: bool,
     pub derived: AtomicMap<1, 8>,
 }
@@ -212,7 +213,7 @@ impl ViewRecord {
         }
     }
 
-    /// The cached transitions, each with the id of the resulting `ViewRecord`.
+    /// The cached transitions, each with the id of the resulting application state.
     pub fn known_steps(&self) -> Vec<(ViewUpdate, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
@@ -308,7 +309,7 @@ impl Tables {
         all
     }
 
-    /// The ids of all entries of `views`, sorted by content hash.
+    /// All application states so far, in the order of their content hashes.
     pub fn all_views(&self) -> Vec<Id> {
         let mut all: Vec<Id> = (0..self.views.count() as Id).collect();
         all.sort_unstable_by_key(|id| self.view(*id).hash);
@@ -395,7 +396,7 @@ impl IdSystem<'_> {
         }))
     }
 
-    /// Returns the id of the updated view.
+    /// Applies `update` to the application's state, and caches the result.
     #[inline]
     pub fn view_after(&self, view: Id, update: ViewUpdate) -> Id {
         let (kind, argument) = match update {

@@ -121,8 +121,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits the running timers of each process that can accept input. `Application::permits`
-    /// filters the timers, but only until the system stabilises (`has_settled`).
+    /// Visits the running timers of each process that can accept input. Until the system
+    /// stabilises, skips the timers that the model's bounds disable.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);

@@ -2,7 +2,7 @@
 //! `Application::is_recorded` selects. Requires `NetworkKind::Set`.
 
 use super::derived::Derived;
-use super::spent::Touched;
+use super::obsolete::Touched;
 use super::state::{Counters, State, VIEW, parts, parts_mut};
 use super::{Action, Id, IdSystem, Message, Scratch, ViewUpdate};
 
@@ -64,7 +64,7 @@ impl<'a> IdSystem<'a> {
         sent.map(|sent| self.tables.list(sent))
     }
 
-    /// Builds a full state by adding `messages` to the network of `tuple`.
+    /// Builds a full state from a state without messages and a list of messages.
     pub(super) fn joined(&self, tuple: &[Id], messages: &[Id]) -> State {
         let mut state = State::from_slice(tuple);
         for (sender, outbox) in self.tables.process_ids().zip(parts_mut(&mut state).1) {

@@ -20,10 +20,10 @@ pub trait Application<P: Protocol> {
     /// histories compare equal, for example by ignoring repeated outputs.
     type View: Clone + Debug + Eq + Hash;
 
-    /// The view at the start of a run.
+    /// The application's state at the start of a run.
     fn initial(&self) -> Self::View;
 
-    /// The views that a run may start with. By default, `initial()` is the only one.
+    /// The application's possible initial states. By default, `initial()` is the only one.
     fn initials(&self) -> Vec<Self::View> {
         vec![self.initial()]
     }
@@ -93,7 +93,7 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// Whether to discard [lost](Self::is_lost) and [spent](crate::System::is_spent) messages.
+    /// Whether to discard [lost](Self::is_lost) and [obsolete](crate::System::is_spent) messages.
     fn forgets(&self) -> bool {
         false
     }
@@ -103,18 +103,18 @@ pub trait Application<P: Protocol> {
         false
     }
 
-    /// The number of rules that identify *spent* (obsolete) messages, at most 64. Rules are
-    /// numbered from 0. A message is spent if `is_past_for_sender`, `is_past_for_receiver` and
-    /// `is_past_for_view` are all true for the same rule.
+    /// The number of rules that identify obsolete messages, at most 64. Rules are numbered from 0.
+    /// A message is obsolete if `is_past_for_sender`, `is_past_for_receiver` and `is_past_for_view`
+    /// are all true for the same rule.
     ///
-    /// Delivering a spent message, or a reply to one, must never change a process's state, even
+    /// Delivering an obsolete message, or a reply to one, must never change a process's state, even
     /// after a crash. This is [checked](crate::System::check_forgetting) at the end of a search.
     fn spent_rules(&self) -> usize {
         0
     }
 
-    /// True if the sender's state meets the condition of `rule` for a spent message: see
-    /// `spent_rules`. Once the result is true for a sent message, it must stay true.
+    /// Whether the sender's state allows `rule` to discard a message as obsolete. Once this is true
+    /// for a sent message, it must stay true. See also `spent_rules`.
     fn is_past_for_sender(
         &self,
         _rule: usize,
@@ -137,9 +137,9 @@ pub trait Application<P: Protocol> {
     /// Set this to true if the application overrides `is_past_for_view`.
     const SPENDS_BY_VIEW: bool = false;
 
-    /// Like `is_past_for_sender`, but tests the view. Once true, it must stay true.
+    /// Like `is_past_for_sender`, but tests the application's state. Once true, it must stay true.
     ///
-    /// Use this if processes forget old requests, so that only the view shows whether a
+    /// Use this if processes forget old requests, so that only the application knows whether a
     /// request can be submitted again.
     fn is_past_for_view(
         &self,

@@ -10,7 +10,7 @@ use super::store::{Reported, Stores};
 use super::{Application, Stage, System};
 use crate::ids::interned::{content_hash, size};
 use crate::ids::model::Network;
-use crate::ids::spent_check::{Fault, Probed};
+use crate::ids::obsolete_check::{Fault, Probed};
 use crate::ids::state::{VIEW, cut_set, parts};
 use crate::ids::tables::Tables;
 use crate::ids::{Action, Callbacks, Id, IdEvent, Input, Outcome, Part, RuleOperand, ViewUpdate};
@@ -59,8 +59,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Callbacks for System<P,
                 let Reported { outputs, observed } = &*stores.outputs.get(id);
                 history = refined.map(|(it, history)| it.after(history, None, observed));
                 after = None;
-                // Once the post-stabilisation client (`new_work`) has begun, the application needs
-                // outputs only to decide which requests to retry.
+                // Once the post-stabilisation client has started, the application needs outputs
+                // only to decide which requests to retry.
                 let is_needed = !stage.has_begun() || self.is_retried.is_some();
                 let by = stores.outputs.owner(id);
                 for output in outputs.iter().filter(|_| is_needed) {

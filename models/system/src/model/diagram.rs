@@ -297,8 +297,8 @@ impl<'a> Story<'a> {
         self.beats.len() - 1
     }
 
-    /// Returns the index of the beat (diagram row) in which process `id` acts. Starts a new beat if
-    /// the current one shows another process or a `turning_point`, such as a partition.
+    /// Returns the diagram row in which process `id` acts. Starts a new row if the current one
+    /// shows another process, or a global event such as a partition.
     fn beat_of(&mut self, id: ProcessId) -> usize {
         let beat = self.beats.last_mut().expect("a step has begun");
         if beat.turning_point.is_some() || beat.lane.is_some_and(|lane| lane != id.index()) {
@@ -455,8 +455,8 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Ends a message's arrow. If the message was sent several times, ends the newest arrow when
-    /// the network is a `Set` or the step is a crash, and the oldest unfinished arrow otherwise.
+    /// Ends a message's arrow. If the message was sent several times, this is normally the oldest
+    /// unfinished arrow. After a crash, or on a duplicating network, it is the newest.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;

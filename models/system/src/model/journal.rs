@@ -157,7 +157,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.narrator().event(&event.text(Notation(A::shown)))
     }
 
-    /// Describes a state: the processes, the messages in flight and the view.
+    /// Describes a state: the processes, the messages in flight and the application.
     pub fn beliefs(&self, state: &SystemState<P, A>) -> String {
         let (narrator, mut processes) = (self.narrator(), Vec::new());
         for process in &state.processes {

@@ -210,7 +210,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         }));
     }
 
-    /// Lets `change` edit the requests enabled in each view. Call it before a search.
+    /// Lets `change` edit the application's enabled requests. Call this before a search.
     pub fn map_requests(
         &mut self,
         change: impl Fn(&A::View, &mut Vec<(ProcessId, P::Request)>) + Send + Sync + 'static,

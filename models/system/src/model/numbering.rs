@@ -14,8 +14,8 @@ use crate::processes::Process;
 /// values. Use only one `Numbering` with each system.
 ///
 /// The search caches renamings, so a renaming may depend only on the set of numbers in the state
-/// and on [`Faults`]. If a renaming needs more data about a process, `in_process` must encode that
-/// data as an extra `Number`: a `(value, tag)` pair with a tag that no ballot or term uses.
+/// and on [`Faults`]. If a renaming needs more data about a process, encode that data as an extra
+/// `Number` with an unused tag.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;

@@ -29,7 +29,7 @@ type Audit<P> = Box<dyn Fn(Cause<P>, &Stepped<P>) -> bool + Send + Sync>;
 
 /// Adds a *promise*: an assertion that every call of `Protocol::step` must satisfy, even a call
 /// that changes no state. Two kinds of call are not checked: the initial start-up of each process,
-/// and deliveries of messages that the model has removed as spent.
+/// and deliveries of messages that the model has removed as obsolete.
 ///
 /// # Panics
 ///
@@ -50,12 +50,13 @@ pub fn promise<P: Protocol + 'static, A: Application<P> + 'static>(
 #[derive_where(Default)]
 pub(crate) struct Promises<P: Protocol + 'static> {
     all: Vec<Promise<P>>,
-    /// `(i, predicate)`, set by `audit_steps`. A failure of the predicate sets bit `i` in `broken`.
+    /// An assertion on whole process transitions, with the index of its bit in `broken`.
     audit: Option<(usize, Audit<P>)>,
-    /// Maps `(process state, input)` to a bit mask. Bit `i` is set if that step violates `all[i]`.
+    /// The assertions that each step violates, as a bit mask. A step is a process state and an
+    /// input.
     broken: Mutex<HashMap<(Id, Input), u64>>,
-    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Assertions run
-    /// only when a step enters that cache, so `keeps_promise` then caches each step explicitly.
+    /// True if the search bypasses the transition cache, as an `ActorSystem` does. Each step must
+    /// then be cached explicitly, because assertions run only when a step enters the cache.
     pub misses_steps: bool,
 }
 

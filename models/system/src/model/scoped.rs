@@ -2,7 +2,7 @@
 //!
 //! A search evaluates an ordinary property on every state, but a scoped predicate only once per
 //! distinct argument. The predicate must therefore depend on its arguments alone. This saves time,
-//! because millions of states share a few thousand process states and views.
+//! because millions of states share a few thousand process states and application states.
 //!
 //! Subsumption skips a state if another state differs only by having more messages. This is sound
 //! for scoped properties. Only the function `recorded` lets them test that a message is absent, and
@@ -40,9 +40,9 @@ macro_rules! predicate {
     ($($argument:ty),*) => { impl Fn($($argument),*) -> bool + Send + Sync + 'static };
 }
 
-/// Builds a state condition. `reads` declares which parts of a state it reads, such as each
-/// process. `has_witness(_, state, wanted)` must return whether the user's predicate equals
-/// `wanted` on some such part. `wanted` is `false` for `All`, and `true` for `Any`.
+/// Builds a condition on some parts of a state, such as each process. `has_witness` looks for a
+/// part on which the user's predicate has a given value: `false` to refute an invariant, or `true`
+/// to show reachability.
 pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     reads: Reads,
@@ -60,7 +60,7 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     }
 }
 
-/// A condition on the application's view.
+/// A condition on the application's state.
 pub fn views<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&System<P, A>, &A::View),
@@ -80,7 +80,7 @@ pub fn processes<P: Protocol + 'static, A: Application<P> + 'static>(
     })
 }
 
-/// A condition on each process together with the view.
+/// A condition on each process together with the application's state.
 pub fn processes_with_view<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
     holds: predicate!(&Process<P>, &A::View),
@@ -152,7 +152,7 @@ pub fn deliveries<P: Protocol + 'static, A: Application<P> + 'static>(
     )
 }
 
-/// A condition on the view and the in-flight messages that satisfy
+/// A condition on the application's state and the in-flight messages that satisfy
 /// [`Application::is_recorded`]. Testing for such a message's absence is sound under subsumption.
 pub fn recorded<P: Protocol + 'static, A: Application<P> + 'static>(
     quantifier: Quantifier,
@@ -224,7 +224,8 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
 ) -> Property<System<P, A>> {
     let on_state = |holds: OnState<System<P, A>>| -> OnState<System<P, A>> {
         let known = OnceLock::new();
-        // Look up what `holds` declares that it reads. This is lazy, because `ask` needs a state.
+        // Find out which parts of a state `holds` reads. This is done lazily, because it needs a
+        // state.
         let own = move |holds: &OnState<System<P, A>>, system: &_, state: &SystemState<P, A>| {
             let call = || holds(system, &state.without_network());
             known.get_or_init(|| ask(address(holds), &call)).clone()

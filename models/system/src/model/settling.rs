@@ -194,9 +194,11 @@ fn fairness<P: Protocol + 'static, A: Application<P> + 'static>(
     all
 }
 
-/// Restricts a safety property to the states within the crash limits, until stabilisation. After
-/// stabilisation, only per-process and per-pair invariants are checked, on the running processes. A
-/// liveness property only loses its `bound` field, so no model bound can excuse a violation.
+/// Adapts a property to partial synchrony.
+///
+/// A safety property applies before stabilisation, within the crash limits. Afterwards it applies
+/// only if it is an invariant on one running process or a pair. A liveness property can no longer
+/// blame a violation on the model's bounds.
 fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
     property: Property<System<P, A>>,
 ) -> Property<System<P, A>> {

@@ -18,8 +18,8 @@ use crate::processes::{Network, Process, text};
 /// A handle to an interned `Application::View`, the history of requests and outputs.
 pub type InternedView<P, A> = Interned<<A as Application<P>>::View, ViewMemo<P, A>>;
 
-/// The metadata of an `InternedView`: its id, its abstract state if refinement is checked, and the
-/// progress of the post-stabilisation [client](super::NewWork).
+/// The metadata of an interned application state. It holds the id, the abstract state for the
+/// refinement check, and the progress of the post-stabilisation [client](super::NewWork).
 #[derive_where(Debug)]
 pub struct ViewMemo<P, A>(
     pub(crate) Identity,

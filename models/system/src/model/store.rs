@@ -314,8 +314,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns three values under one id: the view, the refinement
-    /// check's abstract state (`history`), and the `NewWork` client's progress (`stage`).
+    /// Interns the application's state, together with the refinement check's abstract state and the
+    /// progress of the post-stabilisation client.
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),

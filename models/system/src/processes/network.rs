@@ -47,7 +47,8 @@ pub struct Network<M: 'static> {
     pub(crate) outboxes: SmallVec<[InternedOutbox<M>; 8]>,
 }
 
-// Derived impls would bypass `outboxes()`, which detects reads of the dummy `Network::hidden()`.
+// This is not derived, because every read must go through `outboxes()`. That method detects code
+// that reads the network without being allowed to.
 impl<M: PartialEq> PartialEq for Network<M> {
     fn eq(&self, other: &Self) -> bool {
         self.outboxes() == other.outboxes()

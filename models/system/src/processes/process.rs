@@ -185,7 +185,7 @@ impl<P: Protocol> Process<P> {
 }
 
 struct Surroundings<'a, P: Protocol> {
-    /// The observer, and the protocol's state before the step that it will observe next.
+    /// The observer, with a copy of the protocol's state from before the current step.
     observer: Option<(Observer<'a, P>, P::State)>,
     id: ProcessId,
     protocol: &'a P,
@@ -294,11 +294,12 @@ impl<P: Protocol + 'static> Outside<P> for Surroundings<'_, P> {
         }
     }
 
-    /// Returns `false` if `effect` is redundant. `queue` holds the effects that await a disk flush.
+    /// Whether `effect` should join the `queue` of effects that await a disk flush, or is
+    /// redundant.
     ///
-    /// An output is redundant if an equal one is queued. On `NetworkKind::Set`, so is a message. On
-    /// other networks, a message is redundant only if `copies_max` copies await the same flush.
-    /// Copies that await an earlier flush do not count: they may be delivered between the flushes.
+    /// An output is redundant if an equal one is queued. So is a message on a duplicating network.
+    /// On other networks, a message is redundant only if `copies_max` copies await the same flush.
+    /// Copies that await an earlier flush do not count, because they may be delivered in between.
     fn admits(&mut self, queue: &HoldBack<P>, effect: &Effect<P>) -> bool {
         let pending = queue.pending();
         match effect {
@@ -334,7 +335,7 @@ fn rewritten<P: Protocol>(durable: &P::Durable) -> P::Durable {
     rewritten
 }
 
-/// The parts of a process that determine whether a message is spent. Unflushed disk records and
+/// The parts of a process that determine whether a message is obsolete. Unflushed disk records and
 /// the effects that wait for them are left out, because they must not affect that decision.
 #[derive_where(Clone, Copy, Debug, Eq, Hash, PartialEq)]
 pub struct Knowledge<'a, P: Protocol> {

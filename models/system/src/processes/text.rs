@@ -234,7 +234,7 @@ impl Narrator<'_> {
             EventText::PushedOut(Envelope { from, to, message }) => {
                 let (from, to) = (name(from), name(to));
                 match self.environment.link_max {
-                    // 0 means unbounded links. Only stabilisation can have dropped the message.
+                    // Links are unbounded, so only stabilisation can have dropped the message.
                     0 => format!("{message} from {from} to {to} is lost"),
                     _ => format!("{message} from {from} to {to} is lost: {LINK_IS_FULL}"),
                 }

@@ -1,55 +1,57 @@
-//! Removes *spent* messages from states: obsolete messages that can no longer have an effect.
+//! Removes *obsolete* messages from states: those that can no longer have an effect.
 //!
 //! The [`Application`] supplies rules. A rule tests a message against its sender, its receiver and
-//! the *view* (the history of requests and outputs). The message is spent if it passes all three
-//! tests of some rule ([`System::is_spent`]). The *reduced model* removes spent messages at once.
-//! The *unreduced model* keeps them in flight, but counts them separately for the `link_max` limit.
+//! the *view* (the history of requests and outputs). The message is obsolete if it passes all three
+//! tests of some rule ([`System::is_spent`]). The *reduced model* removes obsolete messages at
+//! once. The *unreduced model* keeps them in flight, but counts them separately for the `link_max`
+//! limit.
 //!
-//! * **Claim:** the two models differ only in spent messages (in flight or awaiting a disk flush),
-//!   and in the steps that deliver or drop those. The models become quiescent in the same states,
-//!   which matters because accurate timers wait for quiescence. So they agree on properties of
-//!   processes, views and unspent messages.
-//! * **Condition:** items 1 to 4 below hold for each message and each rule that makes it spent.
+//! * **Claim:** the two models differ only in obsolete messages (in flight or awaiting a disk
+//!   flush), and in the steps that deliver or drop those. The models become quiescent in the same
+//!   states, which matters because accurate timers wait for quiescence. So they agree on properties
+//!   of processes, views and all other messages.
+//! * **Condition:** items 1 to 4 below hold for each message and each rule that makes it obsolete.
 //! * **Checked:** by [`System::check_forgetting`], which runs the protocol's code after the search.
 //!
 //! # Conditions
 //!
 //! A *local state* is a process's volatile state and disk ([`Knowledge`]). The check covers every
 //! local state, view, step and message that the search stored ([`Interned`]), and all replies to
-//! spent messages. A local state or a view *matches* if the rule's test on it passes.
+//! obsolete messages. A local state or a view *matches* if the rule's test on it passes.
 //!
 //! 1. *Stability.* A matching sender, receiver or view still matches after every step, including a
 //!    crash or a recovery. A request counts as a step only if some matching view allows it.
 //! 2. *No effect.* When a matching receiver handles the message, its state does not change. It
 //!    writes nothing, emits nothing and requests no durability report.
-//! 3. *Spent replies.* Each reply is lost or spent, given the local state that replies. This must
-//!    hold for every matching view and every local state of the destination. If the destination is
-//!    the original sender, only its matching local states count.
+//! 3. *Obsolete replies.* Each reply is lost or obsolete, given the local state that replies. This
+//!    must hold for every matching view and every local state of the destination. If the
+//!    destination is the original sender, only its matching local states count.
 //! 4. *Termination.* No chain of replies leads from a message back to the same message.
 //!
 //! # Proof sketch
 //!
 //! Induction on a run of the unreduced model shows three facts. The search found each state, minus
-//! its spent messages. The check covered those messages. Spent messages stay spent.
+//! its obsolete messages. The check covered those messages. Obsolete messages stay obsolete.
 //!
-//! * *A step that neither delivers nor drops a spent message.* The reduced state has the same
-//!   process, timers, view and fault budgets, so the search took the same step. Spent messages that
-//!   await a flush do not matter: a crash drops them, and neither the protocol nor a rule sees them
-//!   (rules get [`Knowledge`], not [`Process`]). By 1, spent messages stay spent.
-//! * *A delivery of a spent message.* By 2 and 3, the delivery only produces spent replies. By 1, a
-//!   reply that awaits a flush is still spent when it is sent. Likewise, the message itself stays
-//!   spent if its receiver must first recover or flush.
+//! * *A step that neither delivers nor drops an obsolete message.* The reduced state has the same
+//!   process, timers, view and fault budgets, so the search took the same step. Obsolete messages
+//!   that await a flush do not matter: a crash drops them, and neither the protocol nor a rule sees
+//!   them (rules get [`Knowledge`], not [`Process`]). By 1, obsolete messages stay obsolete.
+//! * *A delivery of an obsolete message.* By 2 and 3, the delivery only produces obsolete replies.
+//!   By 1, a reply that awaits a flush is still obsolete when it is sent. Likewise, the message
+//!   itself stays obsolete if its receiver must first recover or flush.
 //! * *The converse.* The unreduced model can take each step of the reduced model. On a FIFO link,
-//!   it first delivers the spent messages that are ahead in the queue, which is always possible.
-//! * *Quiescence.* By 4, every sequence of deliveries of spent messages is finite. Such deliveries
-//!   therefore cannot prevent quiescence or form a fair infinite run.
+//!   it first delivers the obsolete messages that are ahead in the queue, which is always possible.
+//! * *Quiescence.* By 4, every sequence of deliveries of obsolete messages is finite. Such
+//!   deliveries therefore cannot prevent quiescence or form a fair infinite run.
 //!
 //! # Limits
 //!
 //! * [`Application::is_lost`] is an assumption of the model, and is not checked.
 //! * [`Application::withholds`] must not read the network. If a property reads the network, its
-//!   verdict does not cover spent messages. The check detects neither kind of read.
-//! * Dropping a spent message may use up the unreduced model's drop budget. That adds no new step.
+//!   verdict does not cover obsolete messages. The check detects neither kind of read.
+//! * Dropping an obsolete message may use up the unreduced model's drop budget. That adds no new
+//!   step.
 //! * Senders and receivers are checked separately, so the cost is local states × messages. A
 //!   violation may thus involve local states that never occur together. To confirm a violation, the
 //!   checker searches for a run of the [unreduced model](System::whole).
@@ -62,7 +64,7 @@ use derive_where::derive_where;
 use quorate::protocol::{ProcessId, Protocol, Release};
 
 use crate::ids::interned::Interned;
-use crate::ids::{Scratch, spent_check};
+use crate::ids::{Scratch, obsolete_check};
 use crate::model::store::Stores;
 use crate::model::{Application, System, SystemState};
 use crate::processes::text::Notation;
@@ -71,17 +73,17 @@ use crate::processes::{Action, Envelope, Process};
 /// The result of [`System::check_forgetting`].
 #[derive_where(Debug)]
 pub struct Asked<P: Protocol + 'static> {
-    /// The number of messages that are spent in at least one combination of visited states.
+    /// The number of messages that are obsolete in at least one combination of visited states.
     pub messages: usize,
     /// The number of distinct process states found.
     pub parts: usize,
-    /// How many times the check delivered a spent message.
+    /// How many times the check delivered an obsolete message.
     pub deliveries: usize,
     /// The first violation that was found, if there is any.
     pub violation: Option<Violation<P>>,
 }
 
-/// A message that the application wrongly declares spent.
+/// A message that the application wrongly declares obsolete.
 #[derive_where(Clone, Debug)]
 pub struct Violation<P: Protocol + 'static> {
     /// The message.
@@ -90,17 +92,17 @@ pub struct Violation<P: Protocol + 'static> {
     pub fault: Fault<P>,
 }
 
-/// The reason why a message that is declared spent cannot safely be discarded.
+/// The reason why a message that is declared obsolete cannot safely be discarded.
 #[derive_where(Clone, Debug)]
 pub enum Fault<P: Protocol + 'static> {
-    /// A step of the sender or the receiver makes the spent message relevant again.
+    /// A step of the sender or the receiver makes the obsolete message relevant again.
     Revived {
         /// The process before the step.
         before: Process<P>,
         /// The process after the step.
         after: Process<P>,
     },
-    /// Recording a request or an output in the view makes the spent message relevant again.
+    /// A change of the application's state makes the obsolete message relevant again.
     RevivedByView,
     /// The message changes its receiver, or has an effect other than a reply.
     Changes {
@@ -109,7 +111,7 @@ pub enum Fault<P: Protocol + 'static> {
         /// Descriptions of the effects and the state change that the delivery would cause.
         consequences: Vec<String>,
     },
-    /// The receiver sends a reply that is not itself spent.
+    /// The receiver sends a reply that is not itself obsolete.
     Answered {
         /// The receiver.
         receiver: Process<P>,
@@ -186,8 +188,8 @@ impl<P: Protocol + 'static> Violation<P> {
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// True if the message is spent: by some rule of the application, it can no longer have an
-    /// effect. States that differ only in spent messages are equivalent.
+    /// True if the message is obsolete: by some rule of the application, it can no longer have an
+    /// effect. States that differ only in obsolete messages are equivalent.
     pub fn is_spent(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let message = self
             .tables
@@ -196,14 +198,14 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         (self.on_ids()).is_spent(&self.ids_of(state), message, &mut Scratch::default())
     }
 
-    /// Turns this reduction off, so that spent messages stay in flight.
+    /// Turns this reduction off, so that obsolete messages stay in flight.
     pub fn whole(mut self) -> Self {
         self.tables.forgetting.keeps_spent = true;
         self
     }
 
-    /// Checks a step of the unreduced model (`whole`). True if spent messages stay
-    /// spent, and delivering a spent message causes nothing but replies that are spent or lost.
+    /// Checks a step of the unreduced model (`whole`). True if obsolete messages stay obsolete, and
+    /// delivering an obsolete message causes nothing but replies that are obsolete or lost.
     pub fn keeps_spent_messages_spent(
         &self,
         state: &SystemState<P, A>,
@@ -216,12 +218,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         let revived = |envelope: &Interned<Envelope<P::Message>>| {
             self.is_spent(state, envelope) && !self.is_spent(next, envelope)
         };
-        let stays_spent = !state.network.in_flight().any(|envelope| revived(&envelope));
+        let stays_obsolete = !state.network.in_flight().any(|envelope| revived(&envelope));
         let Action::Deliver(delivered) = action else {
-            return stays_spent;
+            return stays_obsolete;
         };
         if !self.is_spent(state, delivered) {
-            return stays_spent;
+            return stays_obsolete;
         }
         let (before, after) = (
             &state.processes[delivered.to.index()],
@@ -244,7 +246,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             }
             Release::Emit(_) | Release::Durable(_) => false,
         };
-        stays_spent
+        stays_obsolete
             && before.knowledge() == after.knowledge()
             && records(before) == records(after)
             && held(after).iter().all(held_in_vain)
@@ -252,7 +254,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             && sent.iter().all(|envelope| is_spent(next, envelope))
     }
 
-    /// Checks that spent messages have no effect, by running the protocol on each of
+    /// Checks that obsolete messages have no effect, by running the protocol on each of
     /// them. Call this only after an exhaustive search of this system.
     pub fn check_forgetting(&self) -> Asked<P> {
         let result = self.on_ids().check_forgetting();
@@ -266,27 +268,27 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
 }
 
 impl<P: Protocol + 'static> Stores<P> {
-    pub(crate) fn violation(&self, (message, fault): spent_check::Violation) -> Violation<P> {
+    pub(crate) fn violation(&self, (message, fault): obsolete_check::Violation) -> Violation<P> {
         let process = |id| Process::clone(&self.processes.get(id));
         let envelope = |id| Envelope::clone(&self.network.envelopes.get(id));
         Violation {
             message: envelope(message),
             fault: match fault {
-                spent_check::Fault::Revived { before, after } => Fault::Revived {
+                obsolete_check::Fault::Revived { before, after } => Fault::Revived {
                     before: process(before),
                     after: process(after),
                 },
-                spent_check::Fault::RevivedByView => Fault::RevivedByView,
-                spent_check::Fault::Changes(receiver, consequences) => Fault::Changes {
+                obsolete_check::Fault::RevivedByView => Fault::RevivedByView,
+                obsolete_check::Fault::Changes(receiver, consequences) => Fault::Changes {
                     receiver: process(receiver),
                     consequences,
                 },
-                spent_check::Fault::Answered { receiver, answer } => Fault::Answered {
+                obsolete_check::Fault::Answered { receiver, answer } => Fault::Answered {
                     receiver: process(receiver),
                     answer: envelope(answer),
                 },
-                spent_check::Fault::Endless => Fault::Endless,
-                spent_check::Fault::Panics(receiver, message) => Fault::Panics {
+                obsolete_check::Fault::Endless => Fault::Endless,
+                obsolete_check::Fault::Panics(receiver, message) => Fault::Panics {
                     receiver: process(receiver),
                     message,
                 },

@@ -1,7 +1,7 @@
 //! Checks that each state-space reduction was sound, and reports the result like a property.
 //!
-//! For the removal of obsolete (*spent*) messages, [`System::check_forgetting`] runs after an
-//! exhaustive search. If that check fails, the unreduced model is searched for a counterexample.
+//! For the removal of obsolete messages, [`System::check_forgetting`] runs after an exhaustive
+//! search. If that check fails, the unreduced model is searched for a counterexample.
 
 use std::hash::Hash;
 use std::sync::atomic::Ordering;
@@ -19,28 +19,28 @@ use crate::ids::tables::Tables;
 use crate::model::shown::OfSystem;
 use crate::model::{Application, System, SystemState};
 
-/// The name of a property: removing spent messages is sound.
+/// The name of a property: removing obsolete messages is sound.
 pub const SPENT: &str = "spent messages change nothing";
 /// The name of a property: each step of a process commutes with permuting the processes.
 pub const INTERCHANGEABLE: &str = "interchangeable processes take the same steps";
 /// The property kind that reports show for `SPENT` and `INTERCHANGEABLE`.
 pub const KIND: &str = "reduction";
 
-/// A model that may remove spent messages from its states.
+/// A model that may remove obsolete messages from its states.
 pub trait Forgetful: Model + Sized {
     /// The protocol that the model's processes run.
     type Protocol: Protocol + 'static;
 
-    /// Whether the model has any rule for removing spent messages.
+    /// Whether the model has any rule for removing obsolete messages.
     fn forgets_spent(&self) -> bool;
 
     /// Checks that the removed messages have no effect. Call this only after an exhaustive search.
     fn check_forgetting(&self) -> Asked<Self::Protocol>;
 
-    /// Returns the unreduced model, which keeps spent messages.
+    /// Returns the unreduced model, which keeps obsolete messages.
     fn whole(self) -> Self;
 
-    /// A property of the unreduced model: a spent message stays spent and has no effect.
+    /// A property of the unreduced model: an obsolete message stays obsolete and has no effect.
     fn spent_messages_change_nothing() -> Property<Self>;
 
     /// The process names, indexed by id.
@@ -106,12 +106,12 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Forgetful for Quotient<
     }
 }
 
-/// The result of checking that the messages removed as spent have no effect.
+/// The result of checking that the messages removed as obsolete have no effect.
 #[derive_where(Debug; M, M::State, M::Action)]
 pub struct Finding<M: Model> {
     /// Whether the property holds, or `None` if it is undecided.
     pub holds: Option<bool>,
-    /// True if no message ever became spent, so there was nothing to check.
+    /// True if no message ever became obsolete, so there was nothing to check.
     pub is_vacuous: bool,
     /// The violation, in sentences; empty if there is none.
     pub violation: Vec<String>,
@@ -121,7 +121,7 @@ pub struct Finding<M: Model> {
     pub seconds: f64,
 }
 
-/// Checks that a finished search was right to remove spent messages. Returns `None` if the model
+/// Checks that a finished search was right to remove obsolete messages. Returns `None` if the model
 /// removes none. The callback `whole` builds the unreduced model, for finding a counterexample.
 pub fn check<M>(
     model: &M,
@@ -152,8 +152,8 @@ where
     Some(finding(exploration.exhausted(), ask, show))
 }
 
-/// Checks that removing spent messages was sound. A verdict needs an exhaustive search.
-/// * `ask` returns the number of spent messages, and a description of the violation, if any.
+/// Checks that removing obsolete messages was sound. A verdict needs an exhaustive search.
+/// * `ask` returns the number of obsolete messages, and a description of the violation, if any.
 /// * `show` runs only after a violation. It searches the unreduced model for a counterexample.
 pub(crate) fn finding<M: Model>(
     is_exhausted: bool,
@@ -204,7 +204,7 @@ pub(crate) fn witness<M: Model>(mut exploration: Exploration<M>) -> Result<Run<M
     };
     let verdict = exploration.verdicts.pop();
     let witness = verdict.and_then(|verdict| verdict.witness);
-    // If a spent message makes the protocol panic, the run to the panic is the counterexample.
+    // If an obsolete message makes the protocol panic, the run to the panic is the counterexample.
     let panic = exploration.panic.and_then(|panic| panic.run);
     witness.or(panic).ok_or(why)
 }

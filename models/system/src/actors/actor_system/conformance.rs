@@ -1,4 +1,4 @@
-//! Lets the table-driven engine in `crate::ids` search an [`ActorSystem`].
+//! Lets the fast engine in `crate::ids` search an [`ActorSystem`].
 //!
 //! The engine caches steps in tables, whereas an `ActorModel` copies a whole state per step. Two
 //! properties check that they agree. The first replays each process step on the `ActorModel` before
@@ -20,7 +20,7 @@ use crate::model::{Application, System, SystemState};
 use crate::processes::process::TypedInput;
 use crate::processes::{Action, Envelope, Event, InternedProcess, Process};
 
-/// The names of the two properties that `conform` adds.
+/// The names of the two properties that compare the engine with the `ActorModel`.
 pub(crate) const CONFORMANCE: [&str; 2] = [
     "the ActorModel takes each step of a process",
     "the ActorModel has the same transitions",
@@ -80,8 +80,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
             && state.actor_storages[at].as_deref() == Some(&process.durable)
     }
 
-    /// Replays `typed_input` on the `ActorModel`. True if `process` ends up equal to
-    /// `after` and emits the messages and outputs in `events`. `state` supplies the other actors.
+    /// Replays one input on the `ActorModel`, and checks that the process reaches the state `after`
+    /// with the same messages and outputs. The other actors' states come from `state`.
     fn takes(
         &self,
         mut state: State<P, A>,

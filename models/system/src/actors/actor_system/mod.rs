@@ -36,7 +36,7 @@ type ActorAction<P> = ActorModelAction<Sent<<P as Protocol>::Message>, ActorTime
 /// * The model's history holds the requests, outputs and fault counts, so that a crash cannot erase
 ///   them. A request reaches an actor as a timeout.
 /// * Actions are disabled if they exceed the limits on crashes, drops, partitions or timers.
-/// * Messages are lost if spent or over a network limit, and may be lost if the sender crashes.
+/// * Messages are lost if obsolete or over a network limit, and may be lost if the sender crashes.
 /// * States omit the last delivered message and the volatile state of crashed actors.
 ///
 /// This model accepts the same properties as its `System`. The two also have the same states,
@@ -206,13 +206,13 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> ActorSystem<P, A> {
     fn is_forgotten(&self, state: &SystemState<P, A>, envelope: &Envelope<P::Message>) -> bool {
         let application = self.system.application();
         let known = |id: ProcessId| state.processes[id.index()].knowledge();
-        let is_spent_by = |rule| {
+        let is_obsolete_by = |rule| {
             application.is_past_for_receiver(rule, envelope, known(envelope.to))
                 && application.is_past_for_sender(rule, envelope, known(envelope.from))
                 && application.is_past_for_view(rule, envelope, &state.view)
         };
         application.forgets()
-            && (application.is_lost(envelope) || (0..application.spent_rules()).any(is_spent_by))
+            && (application.is_lost(envelope) || (0..application.spent_rules()).any(is_obsolete_by))
     }
 
     fn mirror_network(&self, state: &mut State<P, A>) {
@@ -244,8 +244,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> Model for ActorSystem<P
 
     fn actions(&self, state: &Self::State, actions: &mut Vec<Action<P>>) {
         let (environment, history) = (self.system.environment(), &state.history.0);
-        // `assumed` holds the `System`'s actions, and `offered` holds the `ActorModel`'s. Only the
-        // `System` models requests, accurate timers, partitions, and message loss in a crash.
+        // List the enabled actions of the `System` and of the `ActorModel`. Only the `System`
+        // models requests, accurate timers, partitions, and message loss in a crash.
         let (mut assumed, mut offered) = (Vec::new(), Vec::new());
         self.system.actions(history, &mut assumed);
         self.actors.actions(state, &mut offered);

@@ -48,9 +48,8 @@ pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
     }
 }
 
-/// Applies the environment's bounds to `network`. Keeps at most `copies_max` copies of a message,
-/// and none if `is_forgotten` returns true. A link may still exceed `link_max`. The function then
-/// drops the link's oldest messages (`FullLinks::PushOut`) or returns false (`FullLinks::HoldUp`).
+/// Enforces the environment's limits on duplicates and on link capacity, and removes the messages
+/// for which `is_forgotten` is true. Returns false if a full link blocks the step.
 pub fn bound<M: Data>(
     network: &mut Network<Sent<M>>,
     environment: &Environment,

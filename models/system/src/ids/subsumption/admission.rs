@@ -17,13 +17,13 @@ pub enum Method {
     /// The subsumption search can prove or refute the property. Skipping subsumed states is safe,
     /// because adding messages to a state never invalidates an example or a counterexample.
     Decided(Scope),
-    /// The model expects an example or a counterexample, and the search looks for one. Finding none
-    /// proves nothing, because the property may read the network.
+    /// The search can find the expected example or counterexample, but cannot rule one out, because
+    /// the property may read the network.
     Witnessed,
     /// The property states that symmetry reduction is sound. It is checked on sampled states.
     Sample,
-    /// A liveness property under partial synchrony. A separate search checks the runs after
-    /// stabilisation. It starts from each stored tuple.
+    /// A liveness property under partial synchrony. A separate search stabilises the system in each
+    /// stored state, and checks the runs from there.
     FromTuples,
 }
 

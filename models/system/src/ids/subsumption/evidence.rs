@@ -68,8 +68,8 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the state properties that declare what they read (their *scope*). If the caller
-    /// passes a predecessor as `parent`, it must already have evaluated `parent` with `messages`.
+    /// Evaluates the state properties that declare what they read. Parts that equal those of
+    /// `parent` are skipped, so `parent` must already have been evaluated with the same messages.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -98,9 +98,8 @@ impl<'a> Evidence<'a> {
         (self.evaluator).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// True if stuttering steps must be checked, because a promise is broken.
-    /// `Opaque` properties do not need these steps. If this search finds no example or
-    /// counterexample for such a property, the checker searches again without subsumption.
+    /// Whether stuttering steps must be checked, because an assertion on protocol steps has failed.
+    /// Other properties that need such steps are left to a search without subsumption.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -111,7 +110,7 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the `Opaque` state properties.
+    /// Evaluates the state properties that do not declare what they read.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -134,7 +133,7 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties. `action` leads from `tuple` to `next`. Both omit messages.
+    /// Evaluates the step properties on a step from `tuple` to `next`, two states without messages.
     #[inline]
     pub fn step(
         &mut self,

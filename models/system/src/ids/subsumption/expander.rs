@@ -16,23 +16,21 @@ use crate::ids::record_cache::RecordCache;
 use crate::ids::state::{Counters, State, VIEW, parts, parts_mut};
 use crate::ids::{Action, Id, IdSystem, Message, Part, Scratch};
 
-/// Two symmetry checks run on each of the first `SAMPLE_FIRST` states, and then on a sample. One
-/// state in `PERMUTE_EVERY` has its properties rechecked on a permuted copy. One state in
-/// `COMPARE_EVERY` has its transitions compared with those of its canonical form.
+/// Symmetry is checked on the first `SAMPLE_FIRST` states, and then on a sample. Properties are
+/// compared for one state in `PERMUTE_EVERY`, and transitions for one in `COMPARE_EVERY`.
 const SAMPLE_FIRST: Number = 4096;
 const PERMUTE_EVERY: Number = 8;
 const COMPARE_EVERY: Number = 1024;
 
-/// A state, split into in-flight `messages` and everything else (`tuple`). One state subsumes
-/// another if its `tuple` is equal and its `messages` are a superset. If a property may test for a
-/// message's absence (`Application::is_recorded`), that message belongs to `tuple` instead.
+/// A state, split into its messages in flight and a tuple of everything else. It subsumes the
+/// states with the same tuple and a subset of its messages. Messages whose absence a property may
+/// test are part of the tuple.
 #[derive(Clone, Default)]
 pub struct Split {
     pub tuple: State,
     pub messages: Vec<Id>,
-    /// `(p, n)`: a step of process `p` produced this state, and the first `n` messages come from
-    /// the parent state. [`Steps::close`] may skip such a message if its receiver is not `p`. This
-    /// is sound only if `close` has already run on the parent.
+    /// The process that took the last step, and the number of messages from before that step. Those
+    /// messages were already tried on all other processes, so [`Steps::close`] can skip them there.
     inherited: Option<(ProcessId, usize)>,
 }
 
@@ -52,8 +50,8 @@ pub struct Steps<'a> {
     message_cache: MessageCache<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Caches canonicalisation: hash of a `Split::tuple` → (permutation, hash of canonical form). A
-    /// tuple is cached only if exactly one permutation yields its canonical form.
+    /// Caches the permutation that makes a state canonical, and the hash of the result. Messages
+    /// are ignored, so a state is cached only if its other parts determine the permutation.
     orbits: Cache<(usize, Key)>,
     buffers: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
@@ -131,7 +129,6 @@ impl<'a> Expander<'a> {
 }
 
 impl<'a> Steps<'a> {
-    /// Converts `state` to a `Split`.
     pub fn split(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Split {
         let (mut tuple, mut messages) = (State::from_slice(state), Vec::new());
         for outbox in parts_mut(&mut tuple).1 {
@@ -188,7 +185,7 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors of a state. Steps that only add messages are left to `close`.
+    /// Visits the successors of a state, except for the steps that only send messages.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -230,8 +227,8 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// True if a crash enables no new timeout and does not change the view.
-    /// Later steps of other processes can then be reordered before the crash.
+    /// True if a crash enables no new timeout and does not affect the application. Later steps of
+    /// other processes can then be reordered before the crash.
     fn is_unnoticed(
         &mut self,
         system: &IdSystem<'_>,
@@ -246,8 +243,8 @@ impl<'a> Steps<'a> {
         before[VIEW] == after[VIEW] && enabled.iter().all(|action| timeouts.contains(action))
     }
 
-    /// Visits `down`, the state after `crashes`, which no other process can notice. Explores only
-    /// recoveries and further crashes from there. Other steps can be reordered before `crashes`.
+    /// Continues from crashes that no other process can notice. Explores only recoveries and
+    /// further crashes, because all other steps can be reordered before the crashes.
     fn restart(
         &mut self,
         system: &IdSystem<'_>,
@@ -282,8 +279,8 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// Applies `action` and evaluates the step properties. If the action changes `tuple`, writes
-    /// the successor to `next` and returns `true`. Otherwise `next.messages` is left stale.
+    /// Applies `action` and evaluates the step properties. Returns whether the action does more
+    /// than send messages. Only then does `next` hold a valid successor.
     #[inline]
     fn step(
         &mut self,
@@ -326,7 +323,7 @@ impl<'a> Steps<'a> {
         true
     }
 
-    /// Writes the successor of `tuple` to `next`, and returns the messages that `action` sends.
+    /// Writes the successor state to `next`, and returns the sent messages separately.
     #[inline]
     fn step_tuple<'s>(
         &mut self,

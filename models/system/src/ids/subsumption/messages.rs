@@ -34,9 +34,10 @@ pub struct Attributes<'a> {
 pub enum Delivery {
     /// The delivery has no effect.
     Ignored,
-    /// The receiver only sends replies. `Attributes::is_recorded` is false for every reply.
+    /// The receiver only sends replies, none of which the application records.
     Answered,
-    /// The receiver changes state, emits an output, or sends a message whose `is_recorded` is true.
+    /// The receiver changes state, emits an output, or sends a message that the application
+    /// records.
     Other,
 }
 
@@ -44,7 +45,7 @@ pub enum Delivery {
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
-    /// The result of `IdSystem::is_past_for_receiver`.
+    /// Whether the receiver's state allows the message to be discarded as obsolete.
     is_past: Option<bool>,
 }
 
@@ -126,7 +127,7 @@ impl<'a> MessageCache<'a> {
         (&mut row[inbox_slot as usize], message)
     }
 
-    /// The effect of message `id` on its receiver in state `tuple`, or `Ignored` if undeliverable.
+    /// The effect of delivering message `id`. An undeliverable message counts as `Ignored`.
     #[inline]
     pub fn delivery(&mut self, system: &IdSystem<'_>, tuple: &[Id], id: Id) -> Delivery {
         let (&mut Cell { delivery, .. }, message) = self.cell(tuple, id);
@@ -161,7 +162,7 @@ impl<'a> MessageCache<'a> {
         delivery
     }
 
-    /// Whether message `id` is spent in the state `tuple`, and should be removed.
+    /// Whether message `id` is obsolete, and should be removed.
     #[inline]
     pub fn is_spent(
         &mut self,

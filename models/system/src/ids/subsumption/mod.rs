@@ -1,7 +1,7 @@
 //! Subsumption: skips a state if another state differs only by having more messages in flight.
 //!
-//! A state's *tuple* holds the processes, the view, the fault counters and the
-//! messages that satisfy `Application::is_recorded`. Only states with equal tuples are compared.
+//! A state's *tuple* holds the processes, the application, the fault counters and the messages that
+//! satisfy `Application::is_recorded`. Only states with equal tuples are compared.
 //!
 //! * **Claim:** the search still reaches every tuple. The network is a set from which a delivery
 //!   removes nothing, so a state can take every step of a state that it subsumes.
@@ -46,8 +46,8 @@ pub enum Mode {
     Exact,
     /// Like `Exact`, but stops once every property has an example or a counterexample.
     Confirming,
-    /// Merges states that differ only in their messages, if `Application::merge_key` maps those to
-    /// the same set of keys. The merged state has all their messages, and may be unreachable.
+    /// Merges states that differ only in their messages, where `Application::merge_key` allows it.
+    /// The merged state has all their messages, and may be unreachable.
     Merging,
 }
 
@@ -68,8 +68,8 @@ pub struct Subsumed<'a> {
     pub grown: Option<Number>,
 }
 
-/// The state limit counts this many *transient* (stabilised but not quiescent) states as one state.
-/// The liveness search does not store them, but they can dominate its running time.
+/// Towards the state limit, this many intermediate states of the liveness search count as one. They
+/// are not stored, but can dominate the running time.
 const TRANSIENT_PER_STATE: usize = 50;
 
 /// The result of expanding a chunk of states.
@@ -89,7 +89,7 @@ struct Search<'a> {
     message_cache: MessageCache<'a>,
     queue: Queue,
     monitor: Monitor<'a>,
-    /// Counts the liveness search's visits to *transient* states: stabilised but not quiescent.
+    /// The number of intermediate (non-quiescent) states that the liveness search has visited.
     transient: AtomicUsize,
     result: Subsumed<'a>,
 }
@@ -178,8 +178,8 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// True if a result for the property that `outline` describes should end a `Mode::Exact` search.
-/// `is_witness` is true for an example or a counterexample, and false for an inconclusive result.
+/// Whether the search should stop after a result for this property. `is_witness` is true for an
+/// example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)

@@ -5,8 +5,8 @@ use quorate_checker::subsumption;
 use super::admission::Declined;
 use super::probe::guarded;
 
-/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics or reads a hidden
-/// network. A network is hidden if its state was decoded without messages.
+/// Like [`subsumption::map_chunks`], but returns `Declined` if `work` panics, or tries to read
+/// messages that were left out of a state.
 pub fn map_chunks<W: Send, T: Sync, R: Send>(
     workers: &mut [W],
     (items, size): (&[T], usize),

@@ -89,8 +89,8 @@ pub(super) fn shorten<R>(
     }
 }
 
-/// Lists the successors of `state`, each with the actions that reach it. Successors that the search
-/// would store (`is_kept`) are extended by all steps that only send messages.
+/// Lists the successors of `state`, each with the actions that reach it. As in the search, a
+/// successor that would be stored also takes all steps that only send messages.
 fn successors(
     steps: &mut Steps<'_>,
     system: &IdSystem<'_>,

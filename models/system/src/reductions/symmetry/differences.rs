@@ -154,7 +154,7 @@ where
         outputs.iter().map(|output| output.permuted(to)).collect()
     }
 
-    /// Checks that permuting the view `id` also permutes its requests and successors.
+    /// Checks that permuting the application's state also permutes its requests and successors.
     fn compare_view(&self, id: Id) -> Difference {
         let (system, stores, record) = (self.on_ids(), &self.stores, self.tables.view(id));
         for at in system.symmetry().others(record.hash) {

@@ -27,7 +27,7 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// `agrees_with_images` stops comparing properties after this many permuted states in total.
+/// The total number of permuted states on which properties are compared, to check their symmetry.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).

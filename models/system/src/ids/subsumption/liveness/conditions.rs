@@ -20,7 +20,7 @@ fn maximal(kept: &Antichains) -> impl Iterator<Item = (&[Id], &[Id])> {
 
 /// Looks for a delivery or disk flush that can trigger itself through a chain of messages. Such a
 /// cycle could keep the network from draining after stabilisation. Messages that were discarded as
-/// spent are ignored here, because `check_forgetting` verifies that they have no effect.
+/// obsolete are ignored here, because `check_forgetting` verifies that they have no effect.
 pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> {
     let tables = system.tables;
     let (mut steps, mut known) = (Vec::new(), HashSet::default());
@@ -87,8 +87,8 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// For each "P leads to Q", records whether `P && !Q` ever holds, and whether `!P && !Q` can come
-/// next. Covers all pre-stabilisation steps, and the deliveries and flushes just after stabilising.
+/// Checks whether the trigger of a leads-to property can become false before the goal is reached.
+/// Covers all steps up to the first timeout after stabilisation.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());
@@ -101,7 +101,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let mut note = |from: &[Id], to: &[Id]| {
         let [before, after] = [from, to].map(&mut evaluator);
         seen.step(before.0, after.0);
-        // If `is_asymmetric_in` returned true, record every permuted copy of the step too.
+        // If the goals are not symmetric in these states, record every permuted copy of the step
+        // too.
         if before.1 || after.1 {
             for at in 1..system.symmetry().permutations.len() {
                 let [before, after] = [from, to].map(|state| {
@@ -113,8 +114,8 @@ pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
             }
         }
     };
-    // The safety search does not store (in `kept`) the result of a crash that cannot affect other
-    // processes. Rebuild those states by crashing each set of processes that may be down together.
+    // The safety search does not store the state after a crash that no other process can notice.
+    // Rebuild those states, by crashing each set of processes that may be down together.
     let environment = &tables.environment;
     let down_max = usize::from(environment.down_max.min(environment.crashes));
     let sets = (0..=down_max).flat_map(|size| tables.process_ids().combinations(size));

@@ -40,8 +40,8 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
-/// A quiescent state, and the liveness goals that fail on some path to it. An eventually-always
-/// goal fails if it is unmet anywhere on the path. Other goals fail only if unmet throughout.
+/// A quiescent state, and the liveness goals that some path to it misses. A path misses an
+/// eventually-always goal if the goal is ever false, and any other goal if it is never true.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]
@@ -70,8 +70,8 @@ enum Halt {
 
 pub struct Deliveries<'a> {
     pub goals: Goals<'a>,
-    /// Whether the search uses symmetry reduction. If so, `due()` keeps one bit per property, not
-    /// one per goal, because permuting the processes may reorder the goals of a property.
+    /// Whether the search uses symmetry reduction. If so, it tracks whole properties instead of
+    /// single goals, because a permutation may reorder a property's goals.
     pub is_symmetric: bool,
     /// Whether permuting the processes changed a goal's value. Tested only if `is_symmetric`.
     pub has_seen_asymmetry: bool,
@@ -81,7 +81,7 @@ pub struct Deliveries<'a> {
     /// The indexes of the violated invariants. `Runner::take_violated` empties this list.
     pub violated: Vec<usize>,
     marks: Cache<Marks>,
-    /// Maps a state to the quiescent states that it can reach, as an interned list (see `packed`).
+    /// Caches the quiescent states that each state can reach, as an interned list.
     ends: HashMap<Key, Id>,
     /// Caches [`Self::search_part`], which is often called with the same arguments.
     parts: Cache<(Id, Option<ProcessId>)>,
@@ -155,9 +155,10 @@ impl<'a> Deliveries<'a> {
         if self.ends.len() > CACHED_STATES_MAX {
             self.ends.clear();
         }
-        // `ends_by_parts` skips intermediate states, which is sound under two conditions. Every
-        // goal must be eventually-always, which `placeholders.is_some()` implies. Every goal must
-        // also be false in the same state, just before or just after `action`.
+        // The partial-order reduction skips intermediate states. That is sound if all goals are
+        // eventually-always goals, and all are false just before `action` or all just after it: the
+        // skipped states then cannot change a verdict. Having placeholders implies the first
+        // condition.
         let is_blind = self.goals.placeholders.is_some()
             && (marks.reached == 0 || self.marks(system, next).reached == 0);
         let by_parts = is_blind.then(|| self.ends_by_parts(context, action, next));
@@ -183,15 +184,15 @@ impl<'a> Deliveries<'a> {
         Ok(ends)
     }
 
-    /// Finds the quiescent states with a partial-order reduction. Only the processes in the set
-    /// `inside` are interleaved, so the cached result does not depend on the other processes.
+    /// Finds the quiescent states with a partial-order reduction. It interleaves only the processes
+    /// that interact (the set `inside`), so the cached result does not depend on the others.
     ///
-    /// An outside process receives its messages last, in one fixed order. It is moved to `inside`
-    /// if it sends a message, buffers a write or emits an output to which the client reacts. It is
-    /// also moved if it receives two different messages and one of them changes its state.
+    /// The other processes receive their messages last, in one fixed order. A process joins the set
+    /// if it sends a message, buffers a write or affects the client. It also joins if it receives
+    /// two different messages, and one of them changes its state.
     ///
-    /// The subset `unchanging` holds the processes that reply without changing state. They receive
-    /// each message immediately. This is sound because their replies can still be delayed.
+    /// A process that only replies, without changing its state, receives each message immediately.
+    /// This is sound because its replies can still be delayed.
     fn ends_by_parts(
         &mut self,
         context @ (system, _): Context<'_>,
@@ -249,12 +250,11 @@ impl<'a> Deliveries<'a> {
         }
     }
 
-    /// Runs only the `inside` processes until they are quiescent. Messages to other processes stay
-    /// in flight. Returns one of:
-    /// * `Some((list, None))`, where `list` is the id of the list of resulting states;
-    /// * `Some((0, Some(p)))` if `p` was wrongly put in `unchanging`: it changes its state, or
-    ///   emits an output to which the client reacts;
-    /// * `None` if the deliveries never end or the search hits a resource limit.
+    /// Runs only the `inside` processes until they are quiescent, and returns the resulting states
+    /// as an interned list. Messages to other processes stay in flight.
+    ///
+    /// If a process in `unchanging` does change its state or affect the client, returns that
+    /// process instead. Returns `None` if the deliveries never end or the search reaches a limit.
     fn search_part(
         &mut self,
         context @ (system, _): Context<'_>,

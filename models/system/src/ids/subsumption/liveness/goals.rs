@@ -11,7 +11,8 @@ use crate::ids::state::{Counters, State, VIEW, parts_mut};
 use crate::ids::subsumption::admission::Declined;
 use crate::ids::{Id, IdSystem, ViewUpdate};
 
-/// `is_asymmetric_in` tries all permutations up to this group size, and only swaps beyond it.
+/// Goals are tested for symmetry under all permutations if there are at most this many. Otherwise
+/// only swaps of two processes are tested.
 const PERMUTATIONS_MAX: usize = 6;
 
 /// The goals and triggers that hold in a state.
@@ -29,7 +30,8 @@ impl Marks {
     }
 }
 
-/// A summary of all visited steps. A goal is in `due` if it was triggered but false in some state.
+/// What the search has observed about the goals. A goal is *due* if it is triggered but not
+/// reached.
 #[derive(Clone, Copy, Default)]
 pub struct Seen {
     pub due: Mask,
@@ -64,9 +66,9 @@ pub struct Goals<'a> {
     /// The bits of the *eventually always* properties. A cycle violates such a property if the goal
     /// is false in some state of the cycle. For other properties, it must be false in every state.
     pub eventually_always: Mask,
-    /// The placeholders with which `forget` overwrites irrelevant data. The first list has a
-    /// view per `Stage` of the client. The second has a crashed state per process.
-    /// `None` if the data may matter: a property may read it, or the application retries requests.
+    /// Fixed values that replace data which no goal reads, so that more states become equal. The
+    /// first list has an application state for each step of the client. The second has a crashed
+    /// state for each process. `None` if a property or a retry may depend on that data.
     pub placeholders: Option<(Vec<Id>, Vec<Id>)>,
     pub empty_outbox: Id,
 }
@@ -141,8 +143,8 @@ impl<'a> Goals<'a> {
         }
     }
 
-    /// True if permuting the processes of `state` changes how many goals or triggers of some
-    /// property hold. This compares counts, because even a symmetric property's goals may reorder.
+    /// Whether the goals can tell `state` from a permutation of it. A permutation may reorder a
+    /// property's goals, so this compares only how many goals and triggers hold.
     pub fn is_asymmetric_in(&self, system: &IdSystem<'_>, state: &[Id], marks: Marks) -> bool {
         let Some(symmetry) = &system.tables.symmetry else {
             return false;
@@ -167,8 +169,8 @@ impl<'a> Goals<'a> {
         })
     }
 
-    /// Returns the lowest bit of each property that has some bit set in `mask`. The result stays
-    /// the same if a permutation of the processes reorders a property's bits.
+    /// Reduces `mask` to one bit per property. Unlike the bits of single goals, the result does not
+    /// change when the processes are permuted.
     pub fn without_cases(&self, mask: Mask) -> Mask {
         let present = self.properties.iter().filter(|(_, bits)| mask & bits != 0);
         present.map(|(_, bits)| 1 << bits.trailing_zeros()).sum()
@@ -181,8 +183,8 @@ impl<'a> Goals<'a> {
         (first | second) & self.eventually_always | first & second
     }
 
-    /// True if the post-stabilisation client (`NewWork`) has started, and `outputs` would affect it
-    /// in at least one `Stage`. Always false if `forget` is disabled (`placeholders` is `None`).
+    /// Whether `outputs` could affect the post-stabilisation client. False before that client
+    /// starts, and if there are no placeholders.
     #[inline]
     pub fn concern_client(&self, system: &IdSystem<'_>, state: &[Id], outputs: Option<Id>) -> bool {
         let (Some(outputs), Some((views, _))) = (outputs, &self.placeholders) else {
@@ -192,8 +194,9 @@ impl<'a> Goals<'a> {
         system.stage(state) > 0 && views[1..].iter().any(changes)
     }
 
-    /// Shrinks the state space, unless `placeholders` is `None`. Resets the fault counts, and
-    /// replaces the view and the states of crashed processes with `placeholders`.
+    /// Shrinks the state space by erasing data that no goal reads: the fault counts, the
+    /// application's history and the states of crashed processes. Does nothing if there are no
+    /// placeholders.
     pub fn forget(&self, system: &IdSystem<'_>, state: &mut [Id]) {
         let Some((views, placeholders)) = &self.placeholders else {
             return;

@@ -24,8 +24,8 @@ const USUAL_DEPTH: u16 = 24;
 const CHUNK: usize = 16;
 
 struct Vertex {
-    /// The quiescent state, or `None` for an auxiliary vertex. If an edge's unmet liveness goals do
-    /// not follow from its endpoints, an auxiliary vertex splits the edge and holds them in `due`.
+    /// The quiescent state. `None` for a vertex that was inserted in the middle of an edge, to
+    /// record the liveness goals that are unmet along that edge.
     quiescent: Option<QuiescentState>,
     due: Mask,
     /// The vertex from which the search first reached this one.

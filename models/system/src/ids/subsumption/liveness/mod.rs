@@ -15,8 +15,8 @@
 //! The search also evaluates [`Invariants`] in the states that it visits. It adds steps to the
 //! transition cache. The reductions' soundness checks read that cache, so they must run first.
 //!
-//! If all goals read only the running processes, the search can ignore the view
-//! and the crashed processes. An exchange then depends only on the processes that take part in it.
+//! If all goals read only the running processes, the search can ignore the application and the
+//! crashed processes. An exchange then depends only on the processes that take part in it.
 //!
 //! The search begins with symmetry reduction, if possible. The reduced graph over-approximates the
 //! runs of the system, so a violation in it may be spurious. The search therefore turns symmetry
@@ -53,7 +53,7 @@ use runner::Runner;
 
 const BATCH_MAX: Number = 1 << 14;
 const CHUNK: usize = 64;
-/// The most `(timeouts, deliveries)` to show of an endless run that never repeats a state.
+/// A report truncates an endless run without a cycle after this many timeouts or deliveries.
 const SHOWN: (usize, usize) = (12, 40);
 
 const UNREPEATED: &str =
@@ -88,7 +88,7 @@ pub struct Liveness<'a> {
     search: SynchronousSearch,
     /// The first stored state from which liveness has not been checked yet.
     next: Number,
-    /// Each goal's worst-case wait, copied from `search` because `drop_symmetry` resets `search`.
+    /// The longest wait for each goal. This copy survives if the search restarts without symmetry.
     waits: Vec<Option<Wait>>,
     seen: Seen,
     /// The finding for each entry of [`Goals::properties`].
@@ -149,8 +149,8 @@ impl<'a> Liveness<'a> {
         all.filter_map(|((index, _), finding)| Some((*index, finding.as_ref()?)))
     }
 
-    /// Yields `(property index, is_bug)` for each liveness finding and then for each violated
-    /// invariant. `is_bug` is true if a replayed run confirms a violation.
+    /// Lists the indexes of the properties that have a result so far, liveness properties first.
+    /// The flag is true if a replayed run confirms a violation.
     pub fn found(&self) -> impl Iterator<Item = (usize, bool)> {
         let is_bug = |it: &Finding| matches!(it, Finding::Violated(Some(_)) | Finding::Endless(_));
         let findings = self.findings().map(move |(index, it)| (index, is_bug(it)));
@@ -175,9 +175,9 @@ impl<'a> Liveness<'a> {
         self.goals.placeholders.is_some()
     }
 
-    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if
-    /// `limit` or `is_enough` stops the check early. `is_enough` sees each item of [`Self::found`].
-    /// Invariants with a counterexample in `witnesses` have already failed, so they are ignored.
+    /// Checks liveness from the states added to `kept` since the last call. Returns `Some` if it
+    /// stops early, at a resource limit or because `is_enough` accepts a result. Skips the
+    /// invariants that already have a counterexample.
     pub fn advance(
         &mut self,
         kept: &Antichains,
@@ -324,13 +324,13 @@ impl<'a> Liveness<'a> {
         self.violations.extend(violations);
     }
 
-    /// Decides the remaining properties: each holds, unless a soundness condition fails and makes
-    /// it `Refused`. Call this after `advance` has covered all stored states.
+    /// Concludes that the remaining properties hold, unless a soundness condition fails. Call this
+    /// only after liveness has been checked from all stored states.
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // `advance` stops early once every liveness property is decided. If one is still undecided,
-        // `advance` has covered every state, so the invariants are fully checked.
+        // The search stops early only once every liveness property is decided. If one is still
+        // open, the invariants have therefore been checked in every state.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }
@@ -355,7 +355,7 @@ impl<'a> Liveness<'a> {
         Ok(())
     }
 
-    /// Marks every property without a finding as `Refused`, with the reason `why`.
+    /// Gives up on every undecided property, for the reason `why`.
     pub fn refuse_open(&mut self, why: &str) {
         for finding in &mut self.findings {
             finding.get_or_insert_with(|| Finding::Refused(why.to_owned(), None));

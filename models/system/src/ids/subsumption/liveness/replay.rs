@@ -14,8 +14,8 @@ use crate::ids::state::State;
 use crate::ids::subsumption::replay::{run_to, shorten};
 use crate::ids::{Action, Id, IdSystem, Scratch};
 
-/// The maximum number of times to replay a cycle. The liveness graph omits the view,
-/// so the full state may repeat only after several passes.
+/// The maximum number of times to replay a cycle. The liveness graph omits the application's
+/// history, so the full state may repeat only after several passes.
 const PASSES_MAX: usize = 8;
 
 /// The maximum number of states that `Replay::violate` searches.
@@ -30,8 +30,7 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run to `target`, a state just after stabilisation. `kept` holds the states of
-    /// the safety search. `target` was derived from the state with id `number`.
+    /// Builds a short run to `target`, the result of stabilising the stored state `number`.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
@@ -104,9 +103,8 @@ impl<'a> Replay<'a> {
         Some(())
     }
 
-    /// Appends one timeout or request, then the deliveries and disk flushes that lead to `target`.
-    /// If `wanted` is `Some`, the first action must be in that fairness class. `bit` selects a
-    /// liveness property. Among several paths, prefers one on which that property's goal is unmet.
+    /// Extends the run to `target` by one timeout or request and the resulting deliveries. `wanted`
+    /// restricts the first action to a fairness class. Prefers a path that misses the goal `bit`.
     fn exchange(&mut self, target: &[Id], wanted: Option<Class>, bit: Mask) -> Option<()> {
         let due = |state: &[Id]| self.goals.marks(state).due() & bit;
         let (mut seen, mut queue) = (HashSet::default(), VecDeque::new());
@@ -205,8 +203,8 @@ impl<'a> Replay<'a> {
         begins.map(Some)
     }
 
-    /// Takes each enabled step that changes only data which the liveness graph omits (see
-    /// `Goals::forget`). Without these steps, the replayed cycle would be unfair.
+    /// Takes the enabled steps that the liveness graph cannot see, because they change only data
+    /// that no goal reads. Without these steps, the replayed cycle would be unfair.
     fn take_forgotten(&mut self) {
         let forgotten = |mut state: State| {
             self.goals.forget(&self.system, &mut state);

@@ -24,11 +24,12 @@ pub struct QuiescentState {
 /// A liveness graph edge: a timeout or request, plus the resulting deliveries and disk flushes.
 pub struct Exchange {
     pub to: QuiescentState,
-    /// The unmet liveness goals, combined over this edge's states by `Goals::joined`.
+    /// The liveness goals that this edge misses.
     pub due: Mask,
     pub class: Class,
     pub is_campaign: bool,
-    /// True unless the `NewWork` client submits a request. Reports use this to count timeouts.
+    /// False for a request of the post-stabilisation client. Reports count all other edges as
+    /// timeouts.
     pub is_timeout: bool,
 }
 
@@ -39,7 +40,7 @@ pub struct Runner<'a> {
 
 struct Steps<'a> {
     deliveries: Deliveries<'a>,
-    /// The earlier inputs and results of `Steps::starts`, which uses them to skip duplicates.
+    /// The states already seen before and after stabilisation, so that duplicates can be skipped.
     started: Cache<()>,
 }
 
@@ -65,8 +66,8 @@ pub fn stabilisation(system: &IdSystem<'_>, state: &[Id], down: ProcessSet) -> O
     (already.without(down).is_empty()).then(|| crashes.chain([Action::Stabilise]).collect())
 }
 
-/// Applies [`stabilisation`] to `state`. Returns `None` if a process outside `down` has crashed or
-/// has unflushed writes. Skipping unflushed states is sound: the search reaches flushed ones too.
+/// Crashes the processes in `down`, and stabilises the system. Returns `None` if another process is
+/// down or has unflushed writes. The search covers the latter case after the flush.
 pub fn start(
     goals: &Goals<'_>,
     system: &IdSystem<'_>,
@@ -80,7 +81,8 @@ pub fn start(
     let mut state = State::from_slice(state);
     parts_mut(&mut state).1.fill(goals.empty_outbox);
     match &goals.placeholders {
-        // A fast path. After `goals.forget` below, both arms give the same state.
+        // A shortcut for the general case below: write the placeholders for crashed processes
+        // directly.
         Some((_, placeholders)) if system.down(&state).without(down).is_empty() => {
             (down.iter())
                 .for_each(|id| parts_mut(&mut state).0[id.index()] = placeholders[id.index()]);
@@ -128,8 +130,8 @@ impl<'a> Runner<'a> {
         )
     }
 
-    /// Returns the states just after the system stabilises in `tuple`.
-    /// Tries each tolerated set of crashed processes. May omit results of earlier calls.
+    /// Stabilises the system in the given state, once for each tolerated set of crashed processes.
+    /// May omit states that an earlier call has returned.
     pub fn starts(&mut self, tuple: &[Id]) -> Vec<QuiescentState> {
         self.with_system(|steps, system| steps.starts(system, tuple))
     }
@@ -229,8 +231,8 @@ impl Steps<'_> {
                 continue;
             };
             if let Some(id) = campaigner.filter(|_| self.deliveries.is_symmetric) {
-                // All election timeouts share one fairness class. `Round` makes processes take
-                // turns to start elections, but may skip a process that was unable to start one.
+                // Put all election timeouts in one fairness class. The rule that processes campaign
+                // in turn already provides fairness among them.
                 (class.action, rounds) = (
                     0,
                     from.round.after(id, able, tables.process_ids().collect()),

@@ -1,4 +1,4 @@
-//! Removes spent messages from states, along with messages that the model always loses.
+//! Removes obsolete messages from states, along with messages that the model always loses.
 //! `reductions::forgetting` explains when that is sound.
 
 use quorate::protocol::ProcessId;
@@ -8,8 +8,8 @@ use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
 use super::{Id, IdSystem, Message, RuleOperand, Scratch};
 
-/// The messages that a step may have made spent. The rules read only the view and the states of
-/// the sender and the receiver. A step changes at most one process.
+/// The messages that a step may have made obsolete. Only the states of a message's sender, its
+/// receiver and the application matter, and a step changes at most one process.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
@@ -20,11 +20,11 @@ pub(super) enum Touched {
     Outbox(ProcessId),
 }
 
-/// The states of the processes, and the view.
+/// The states of the processes and of the application.
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
-    /// Removes the messages in `touched` that are spent or that the model always loses.
+    /// Removes the messages in `touched` that are obsolete or that the model always loses.
     #[inline]
     pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
         if !self.tables.forgetting.is_on {
@@ -50,7 +50,7 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Removes the spent and lost messages from outbox `id`, and returns the new outbox. If
+    /// Removes the obsolete and lost messages from outbox `id`, and returns the new outbox. If
     /// `receiver` is given, only messages to that process are removed.
     #[inline(always)]
     fn sweep(
@@ -65,7 +65,7 @@ impl IdSystem<'_> {
         for &message in &outbox.in_flight {
             if receiver.is_none_or(|receiver| receiver == message.to)
                 && (outbox.has_lost && self.tables.message(message.id).is_lost
-                    || forgets_spent && self.is_spent_among(nodes, message, scratch))
+                    || forgets_spent && self.is_obsolete_among(nodes, message, scratch))
             {
                 id = self.without(id, message);
             }
@@ -73,8 +73,8 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Like `is_spent`, but tests only the rules' conditions on the receiver. Always `false` if the
-    /// model keeps spent messages.
+    /// Whether the receiver's state allows some rule to discard the message as obsolete. Always
+    /// `false` if the model keeps obsolete messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -87,14 +87,14 @@ impl IdSystem<'_> {
             && self.past(message.id, RuleOperand::Receiver, receiver, scratch) != 0
     }
 
-    /// Whether `message` is spent under one of the model's rules. A rule has conditions on the
-    /// sender, the receiver and the view, and all three must hold.
+    /// Whether `message` is obsolete under one of the model's rules. A rule has conditions on the
+    /// sender, the receiver and the application, and all three must hold.
     pub fn is_spent(&self, state: &[Id], message: Message, scratch: &mut Scratch) -> bool {
-        self.is_spent_among((parts(state).0, state[VIEW]), message, scratch)
+        self.is_obsolete_among((parts(state).0, state[VIEW]), message, scratch)
     }
 
     #[inline(always)]
-    fn is_spent_among(
+    fn is_obsolete_among(
         &self,
         (processes, view): Nodes<'_>,
         message: Message,
@@ -111,17 +111,17 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Evaluates `Application::is_past_for_*` on `message`, and returns one bit per rule.
-    /// `part` is the id of the process state or the view that `operand` selects.
+    /// Tests the rules for obsolete messages on one state (`part`) of the sender, receiver or
+    /// application. Returns a bit mask of the rules that match.
     #[inline(always)]
     fn past(&self, message: Id, operand: RuleOperand, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, operand, part);
-        cached.unwrap_or_else(|| self.learn_past(message, operand, part, scratch))
+        cached.unwrap_or_else(|| self.evaluate_rules(message, operand, part, scratch))
     }
 
     #[cold]
     #[inline(never)]
-    fn learn_past(
+    fn evaluate_rules(
         &self,
         message: Id,
         operand: RuleOperand,
@@ -135,13 +135,13 @@ impl IdSystem<'_> {
     }
 }
 
-/// A direct-mapped cache of [`Callbacks::past`](super::Callbacks::past). Each slot
-/// packs a key and a result into one `u64`. Entries for the same process state are adjacent in
-/// memory, because a step looks up several messages of one process.
+/// A direct-mapped cache for the results of the rules for obsolete messages. Each slot packs a key
+/// and a result into one `u64`. Entries for the same process state are adjacent in memory, because
+/// a step looks up several messages of one process.
 #[derive(Default)]
-pub(super) struct PastCache(Slots<u64>);
+pub(super) struct RuleCache(Slots<u64>);
 
-impl PastCache {
+impl RuleCache {
     /// The number of bits in a slot for the mask of rules. A mask that does not fit is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 

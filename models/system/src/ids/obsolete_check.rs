@@ -1,5 +1,5 @@
-//! Checks that spent messages, which the search discards, have no effect.
-//! `reductions::forgetting` lists the four conditions to check, and proves that they suffice.
+//! The search discards obsolete messages. This module checks that they would have had no effect.
+//! The four conditions and their proof are in `reductions::forgetting`.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -12,14 +12,14 @@ use super::tables::Tables;
 use super::{Id, IdSystem, Input, Message, RuleOperand};
 
 /// The result of `check_forgetting`. Like [`crate::Asked`], but with interned ids.
-pub struct SpentCheckResult {
+pub struct ObsoleteCheckResult {
     pub messages: usize,
     pub parts: usize,
     pub deliveries: usize,
     pub violation: Option<Violation>,
 }
 
-/// A message wrongly discarded as spent, and the reason. See [`crate::Violation`].
+/// A message wrongly discarded as obsolete, and the reason. See [`crate::Violation`].
 pub type Violation = (Id, Fault);
 
 /// Why a message must not be discarded. Like [`crate::Fault`], but with interned ids.
@@ -36,7 +36,7 @@ pub enum Fault {
 /// delivered message in that list.
 #[derive(Default)]
 pub struct Probed {
-    /// The receiver's replies in order, except those marked `is_lost`.
+    /// The receiver's replies in order, except those that the model always loses.
     pub answers: Vec<(usize, Id)>,
     /// The first message that changes the process, or makes it panic.
     pub fault: Option<(usize, Fault)>,
@@ -44,26 +44,30 @@ pub struct Probed {
 
 impl IdSystem<'_> {
     /// Checks that discarded messages have no effect. Requires a prior exhaustive search.
-    pub fn check_forgetting(&self) -> SpentCheckResult {
+    pub fn check_forgetting(&self) -> ObsoleteCheckResult {
         if self.tables.symmetry.is_some() {
             // Intern the permuted messages too, because the unreduced model would send them.
             for message in 0..self.tables.messages.count() as Id {
                 self.permuted_messages(message);
             }
         }
-        let mut spent_check = SpentCheck::new(*self);
-        let violation = spent_check.run().err();
-        let messages = spent_check.messages.iter();
-        SpentCheckResult {
-            messages: messages.filter(|asked| asked.is_ever_spent()).count(),
-            parts: spent_check.parts.iter().map(|parts| parts.all.len()).sum(),
-            deliveries: spent_check.deliveries,
+        let mut obsolete_check = ObsoleteCheck::new(*self);
+        let violation = obsolete_check.run().err();
+        let messages = obsolete_check.messages.iter();
+        ObsoleteCheckResult {
+            messages: messages.filter(|asked| asked.is_ever_obsolete()).count(),
+            parts: obsolete_check
+                .parts
+                .iter()
+                .map(|parts| parts.all.len())
+                .sum(),
+            deliveries: obsolete_check.deliveries,
             violation,
         }
     }
 }
 
-/// A set of process states or views, with one bit per state.
+/// A set of process states or application states, with one bit per state.
 #[derive(Clone, Eq, Hash, PartialEq)]
 struct Bits(Box<[u64]>);
 
@@ -129,13 +133,13 @@ struct Checked {
 }
 
 impl Checked {
-    fn is_ever_spent(&self) -> bool {
+    fn is_ever_obsolete(&self) -> bool {
         self.rules.iter().any(|rule| rule.applies)
     }
 }
 
-/// A rule for one message. The message is spent if the states of its sender, its receiver and
-/// the application are in the sets `sender`, `receiver` and `view` (indexes into `Sets`).
+/// A rule, applied to one message. Each index identifies a set of states. The message is obsolete
+/// while its sender, its receiver and the application are all in their sets.
 #[derive(Clone, Copy)]
 struct Rule {
     sender: u32,
@@ -145,24 +149,24 @@ struct Rule {
     applies: bool,
 }
 
-struct SpentCheck<'a> {
+struct ObsoleteCheck<'a> {
     system: IdSystem<'a>,
     parts: Vec<LocalStates>,
     views: Vec<Id>,
     view_sets: Sets,
-    /// Each change of the view, as `(before, after)` indexes into `views`.
+    /// The application's transitions, as pairs of indexes into `views`.
     view_steps: Vec<(u32, u32)>,
     messages: Vec<Checked>,
     numbers: HashMap<Id, usize>,
     /// Pairs of a message and a reply to it, as indexes into `messages`.
     answers: BTreeSet<(usize, usize)>,
-    /// Caches `is_reply_spent`. The key is
+    /// Caches `is_reply_obsolete`. The key is
     /// `(message, the message's rule, reply, mask of the rules that may match the reply)`.
-    spent_replies: HashMap<(usize, usize, usize, u64), bool>,
+    obsolete_replies: HashMap<(usize, usize, usize, u64), bool>,
     deliveries: usize,
 }
 
-impl<'a> SpentCheck<'a> {
+impl<'a> ObsoleteCheck<'a> {
     fn new(system: IdSystem<'a>) -> Self {
         let tables = system.tables;
         let mut by_process = vec![Vec::new(); tables.process_count];
@@ -190,7 +194,7 @@ impl<'a> SpentCheck<'a> {
             messages: Vec::new(),
             numbers: HashMap::default(),
             answers: BTreeSet::new(),
-            spent_replies: HashMap::default(),
+            obsolete_replies: HashMap::default(),
             deliveries: 0,
         }
     }
@@ -218,7 +222,7 @@ impl<'a> SpentCheck<'a> {
         while checked < self.messages.len() {
             let new = checked..self.messages.len();
             checked = new.end;
-            self.check_that_spent_stays_spent(new.clone())?;
+            self.check_that_obsolete_stays_obsolete(new.clone())?;
             self.deliver(new)?;
         }
         self.check_that_replies_end()
@@ -237,7 +241,7 @@ impl<'a> SpentCheck<'a> {
             rules
         };
         let receivers = past(RuleOperand::Receiver, &self.parts[to].all);
-        // Test the sender's states and the views only if some receiver state matches.
+        // Test the states of the sender and the application only if some receiver state matches.
         let is_possible = receivers.iter().any(|rules| *rules != 0);
         let senders = match is_possible {
             true => past(RuleOperand::Sender, &self.parts[from].all),
@@ -268,7 +272,7 @@ impl<'a> SpentCheck<'a> {
         (self.messages[message].message.id, fault)
     }
 
-    fn check_that_spent_stays_spent(&self, new: Range<usize>) -> Result<(), Violation> {
+    fn check_that_obsolete_stays_obsolete(&self, new: Range<usize>) -> Result<(), Violation> {
         let mut known_parts = HashSet::default();
         let mut known_views = HashSet::default();
         for number in new {
@@ -292,8 +296,8 @@ impl<'a> SpentCheck<'a> {
         Ok(())
     }
 
-    /// Finds a step of `process` from a state in `set` to a state outside it. Considers a client
-    /// request only if it is enabled in one of `views`.
+    /// Finds a step of `process` that leaves the states in `set`. A client request counts only if
+    /// the application can submit it in one of the states in `views`.
     fn revived(&self, process: ProcessId, set: u32, views: &Bits) -> Option<Fault> {
         let (tables, parts) = (self.tables(), &self.parts[process.index()]);
         let set = parts.sets.get(set);
@@ -315,12 +319,12 @@ impl<'a> SpentCheck<'a> {
         })
     }
 
-    /// Tests each new message by delivering it to every receiver state in which it may be spent.
+    /// Tests each new message by delivering it to every receiver state in which it may be obsolete.
     fn deliver(&mut self, new: Range<usize>) -> Result<(), Violation> {
         for at in 0..self.parts.len() {
             let is_for_it = |number: &usize| {
                 let checked = &self.messages[*number];
-                checked.message.to.index() == at && checked.is_ever_spent()
+                checked.message.to.index() == at && checked.is_ever_obsolete()
             };
             let messages: Vec<usize> = new.clone().filter(is_for_it).collect();
             let live = std::mem::take(&mut self.parts[at].live);
@@ -332,7 +336,7 @@ impl<'a> SpentCheck<'a> {
         Ok(())
     }
 
-    /// Delivers to process `at` those `messages` that may be spent, and checks the effects. The
+    /// Delivers to process `at` those `messages` that may be obsolete, and checks the effects. The
     /// process states in `group` share their volatile state, so testing `group[0]` is enough.
     fn deliver_to(
         &mut self,
@@ -341,34 +345,35 @@ impl<'a> SpentCheck<'a> {
         messages: &[usize],
     ) -> Result<(), Violation> {
         let receiver = self.parts[at].all[group[0] as usize];
-        let is_spent = |number: &usize| self.spent_at(at, group, *number).next().is_some();
-        let spent: Vec<usize> = messages.iter().copied().filter(is_spent).collect();
-        let ids = spent.iter().map(|number| self.messages[*number].message.id);
+        let is_spent = |number: &usize| self.obsolete_at(at, group, *number).next().is_some();
+        let obsolete: Vec<usize> = messages.iter().copied().filter(is_spent).collect();
+        let ids = obsolete
+            .iter()
+            .map(|number| self.messages[*number].message.id);
         let probed = self
             .system
             .callbacks
             .probe(receiver, &ids.collect::<Vec<Id>>());
-        self.deliveries += (probed.fault.as_ref()).map_or(spent.len(), |(index, _)| index + 1);
+        self.deliveries += (probed.fault.as_ref()).map_or(obsolete.len(), |(index, _)| index + 1);
         let mut places = Vec::new();
         for (index, answer) in probed.answers {
-            let (number, answer_number) = (spent[index], self.number(answer));
+            let (number, answer_number) = (obsolete[index], self.number(answer));
             self.answers.insert((number, answer_number));
-            places.extend(self.spent_at(at, group, number));
+            places.extend(self.obsolete_at(at, group, number));
             for (rule, part) in places.drain(..) {
-                if !self.is_reply_spent((number, rule), part, answer_number) {
+                if !self.is_reply_obsolete((number, rule), part, answer_number) {
                     return Err(self.violation(number, Fault::Answered { receiver, answer }));
                 }
             }
         }
         match probed.fault {
-            Some((index, fault)) => Err(self.violation(spent[index], fault)),
+            Some((index, fault)) => Err(self.violation(obsolete[index], fault)),
             None => Ok(()),
         }
     }
 
-    /// Yields `(rule, state)` if `rule` may discard message `number` when its receiver is in
-    /// `state`. The receiver is process `at`, and `group` lists the states to try.
-    fn spent_at(
+    /// Lists the receiver states in `group` in which a message may be obsolete, each with its rule.
+    fn obsolete_at(
         &self,
         at: usize,
         group: &[u32],
@@ -383,9 +388,14 @@ impl<'a> SpentCheck<'a> {
         })
     }
 
-    /// True if the reply `answer` is spent in every possible state of its receiver. A process in
-    /// state `part` sent this reply to message `number`, which is spent under `rule`.
-    fn is_reply_spent(&mut self, (number, rule): (usize, usize), part: u32, answer: usize) -> bool {
+    /// Checks that the reply to an obsolete message is itself obsolete, whatever the state of the
+    /// reply's receiver. `part` is the state of the process that replies.
+    fn is_reply_obsolete(
+        &mut self,
+        (number, rule): (usize, usize),
+        part: u32,
+        answer: usize,
+    ) -> bool {
         let (from, to) = self.messages[answer].message.link();
         let asked = self.messages[number].rules[rule];
         let rules = self.messages[answer].rules.iter().enumerate();
@@ -396,19 +406,19 @@ impl<'a> SpentCheck<'a> {
         });
         let by = by.fold(0, |bits, (by, _)| bits | 1_u64 << by);
         let key = (number, rule, answer, by);
-        if let Some(&known) = self.spent_replies.get(&key) {
+        if let Some(&known) = self.obsolete_replies.get(&key) {
             return known;
         }
         let parts = &self.parts[to.index()];
         let rules = self.messages[answer].rules.iter().enumerate();
         let rules = rules.filter(|(at, _)| by >> at & 1 == 1);
-        let spent: Vec<&Bits> = rules.map(|(_, by)| parts.sets.get(by.receiver)).collect();
-        let is_always_spent = match to == self.messages[number].message.from {
-            true => parts.sets.get(asked.sender).is_within(&spent),
-            false => Bits::new(parts.all.len(), |_| true).is_within(&spent),
+        let obsolete: Vec<&Bits> = rules.map(|(_, by)| parts.sets.get(by.receiver)).collect();
+        let is_always_obsolete = match to == self.messages[number].message.from {
+            true => parts.sets.get(asked.sender).is_within(&obsolete),
+            false => Bits::new(parts.all.len(), |_| true).is_within(&obsolete),
         };
-        self.spent_replies.insert(key, is_always_spent);
-        is_always_spent
+        self.obsolete_replies.insert(key, is_always_obsolete);
+        is_always_obsolete
     }
 
     /// Detects a cycle of replies by repeatedly removing the messages that get no reply.
