@@ -35,13 +35,14 @@ impl AddedCommand for CapCommand {
             Format::Json => table.objects.iter().for_each(|object| print(object)),
         }
         let all = objects.iter().chain(&mutants);
+        let are_decided = all.clone().all(Attacks::are_decided);
         let escapes: Vec<&str> = all
-            .clone()
             .filter(|attacks| attacks.escapes())
             .map(|attacks| attacks.name)
             .collect();
         if format == Format::Table {
             print(&match &escapes[..] {
+                [] if !are_decided => "Undecided: a search reached its limit.".to_owned(),
                 [] => format!(
                     "All objects and all {} mutants give up availability or linearizability.",
                     mutants.len()
@@ -52,13 +53,11 @@ impl AddedCommand for CapCommand {
                 ),
             });
         }
-        Ok(
-            match (escapes.is_empty(), all.clone().all(Attacks::are_decided)) {
-                (false, _) => Outcome::NotAsExpected,
-                (true, false) => Outcome::NotExhausted,
-                (true, true) => Outcome::AsExpected,
-            },
-        )
+        Ok(match (escapes.is_empty(), are_decided) {
+            (false, _) => Outcome::NotAsExpected,
+            (true, false) => Outcome::NotExhausted,
+            (true, true) => Outcome::AsExpected,
+        })
     }
 }
 
@@ -109,11 +108,11 @@ impl Attacks {
         self.attacks.iter().all(|attack| attack.is_decided)
     }
 
-    /// True if some attack violated neither availability nor linearizability. By the CAP theorem,
-    /// this should happen only if the search was inconclusive.
+    /// True if a complete search found both availability and linearizability in a partition, which
+    /// the CAP theorem rules out.
     fn escapes(&self) -> bool {
         let mut attacks = self.attacks.iter();
-        attacks.any(|attack| attack.given_up.is_none())
+        attacks.any(|attack| attack.is_decided && attack.given_up.is_none())
     }
 }
 
