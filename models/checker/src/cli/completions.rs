@@ -85,7 +85,9 @@ fn with_names(line: &CommandLine) -> Command {
             let models = line.models.iter().map(|model| model.name());
             suggest(command, "model", models.collect())
         }
-        "check" | "simulate" | "explore" | "draw" => command.mut_subcommands(of_model),
+        "check" | "simulate" | "explore" | "draw" | "export" | "report" => {
+            command.mut_subcommands(of_model)
+        }
         _ => command,
     })
 }

@@ -144,6 +144,7 @@ fn bash_completes_commands_models_flags_instances_and_mutants() {
         ("check lock-server --ser", "--server"),
         ("check lock-server --instance d", "default"),
         ("explore lock-server --mutant l", "lends-twice"),
+        ("export lock-server --mutant l", "lends-twice"),
     ] {
         let line = format!("lock-server {typed}");
         assert_eq!(completed(&line), offered, "{line}");
