@@ -22,10 +22,7 @@ fn assert_passes_within(arguments: &[&str], time: &str) {
 #[test]
 fn a_search_by_rounds_says_why_it_skips_liveness() {
     let text = report(&["fixed", "2", "1", "check", "--rounds"], 0);
-    assert_contains(
-        &text,
-        &["not checked, because the search by rounds skips it"],
-    );
+    assert_contains(&text, &["not checked, because --rounds checks only safety"]);
 }
 
 #[test]

@@ -8,7 +8,6 @@ use itertools::{Itertools, iproduct};
 use quorate_actors::mutants::Code;
 use quorate_actors::{multi_paxos, raft};
 use quorate_checker::check::AnyModel;
-use quorate_checker::cli::liveness_line;
 use quorate_checker::report::Engine;
 use quorate_checker::request::Report;
 use quorate_checker::{CheckableActor, ModelCheck, PartialSynchrony, Search, Settings};
@@ -233,6 +232,17 @@ fn quorates_explorer_replays_a_counterexample_of_rounds() {
 }
 
 #[test]
+fn the_full_search_reports_that_it_has_not_used_rounds() {
+    let check = ModelCheck::new(lossy([announcing(2), announcing(3)]))
+        .always(SAFE, |_, _| true)
+        .partial_synchrony()
+        .rounds(|own| (*own).into(), |_| ())
+        .by_rounds();
+    let report = report_of(&check, Search::Full);
+    assert_contains(&report.rounds.unwrap(), &["not used"]);
+}
+
+#[test]
 fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
     let pair = || lossy([announcing(2), announcing(3)]);
     for (model, why) in [
@@ -258,10 +268,6 @@ fn a_model_that_breaks_a_condition_is_searched_without_rounds() {
             .partial_synchrony()
             .rounds(|own| (*own).into(), |_| ())
     });
-    assert_eq!(
-        liveness_line([&report]),
-        "Liveness was not checked, because the fallback from --rounds checks only safety."
-    );
     assert_contains(&report.rounds.unwrap(), &["not used", "boundary"]);
 }
 

@@ -379,8 +379,8 @@ where
         self
     }
 
-    /// Lets the search discard obsolete (*spent*) messages. `is_spent(state, message)` declares
-    /// that the receiver ignores `message` in `state` and all later states. Calls are cumulative.
+    /// Lets the search discard obsolete messages. `is_spent(state, message)` declares that the
+    /// receiver ignores `message` in `state` and all later states. Calls are cumulative.
     ///
     /// A handler ignores a message if it neither calls `to_mut` nor writes to `Out`. If the search
     /// finds that a declaration is wrong, it starts again and keeps the messages.

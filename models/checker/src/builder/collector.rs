@@ -18,8 +18,8 @@ const BATCH: usize = 128;
 /// The report prints at most this many states of the slowest run.
 const SHOWN_MAX: usize = 300;
 
-/// Returns the indexes of the liveness properties to measure. Each property's `downs` lists sets of
-/// actors that may crash. Keeps only the sets of size `settings.down` (default: the largest size).
+/// Selects the liveness properties to measure. Of each property's sets of crashed actors, keeps
+/// those of the requested size, or by default the largest.
 fn select(targets: &mut [Target], settings: &Sampling) -> Result<Vec<usize>, String> {
     let (known, mut names) = (
         Vec::from_iter(targets.iter().map(|it| (it.name, it.name))),
@@ -157,8 +157,8 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // Drop the empty distributions, in which no run had to wait for the goal. A liveness
-        // property is exempt if all its distributions are empty, or if `settings.from` is set.
+        // Drop the empty distributions, in which no run had to wait for the goal. Keep them if the
+        // user asked for them, or if a liveness property would have no result at all.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

@@ -255,8 +255,8 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property states that subsumption was sound. After `Stop::Decided` it holds
-        // trivially, because every other property has a replayed example or counterexample.
+        // The last property states that subsumption was sound. If the search stopped with all other
+        // properties decided, that is not in doubt: each has a replayed run as evidence.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

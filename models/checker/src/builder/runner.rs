@@ -230,8 +230,8 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // With `timed_from_start`, the system stabilises at once. The `skipped` properties are not
-        // checked after that, so they are undecided unless a witness was found.
+        // A model that is timed from the start stabilises at once. Properties that are checked only
+        // before stabilisation are therefore undecided, unless a run has decided them.
         let skipped = self
             .phases
             .iter()
@@ -307,9 +307,9 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// Copies a partially synchronous model, or returns `None` for other models. The copy never
-    /// stabilises unless `decides_liveness` is true. If no property reads the network, the copy may
-    /// omit the actions that drop messages.
+    /// Returns a cheaper copy of a partially synchronous model, or `None` for other models. The
+    /// copy stabilises only if `decides_liveness` is true. If no property reads the network, the
+    /// copy may omit message drops.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -328,6 +328,7 @@ impl<M: Checkable> Runner for Check<M> {
     fn run(&self, request: &Request<'_>) -> Report {
         if let Some(check) = self.in_rounds() {
             let mut report = check.run(request);
+            (report.rounds).get_or_insert_with(|| "not used by this kind of search".into());
             let liveness = self
                 .properties
                 .iter()
@@ -454,7 +455,7 @@ impl<M: Checkable> Runner for Check<M> {
         }
         let (model, properties) = (Arc::clone(&self.model), self.properties.clone());
         let (fairness, mut check) = (self.assumptions(&properties), self.clone());
-        // The Explorer uses `stop_at` instead of `stop_early`.
+        // Only the Explorer decides when its search stops.
         check.choices.flags.stop_early = None;
         let search = move |model: &M, properties: &[_], fairness: &[_], watched: Watched<'_>| {
             let settings = check.choices.applied_to(watched.settings);
@@ -476,8 +477,8 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // An extra verdict means that the built-in property `DELIVERIES_END` is violated or
-            // undecided. The web UI cannot list that property, so report an incomplete search.
+            // An extra verdict means that deliveries may never end after stabilisation. The web
+            // page cannot show that verdict, so report an incomplete search.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

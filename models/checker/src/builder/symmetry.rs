@@ -5,7 +5,7 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// `agrees` stops comparing, and accepts the state, after this many unmatched successors.
+/// The symmetry check accepts a state after it has compared this many unmatched successors.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {

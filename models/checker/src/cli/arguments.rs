@@ -56,8 +56,8 @@ pub fn wants_stateright(explore: &ArgMatches) -> bool {
     given(explore, STATERIGHT) == Some(&true)
 }
 
-/// Returns an error if a search flag, such as `--threads`, is given to a command that does not
-/// search. The command's own flags are always allowed.
+/// Rejects a search flag, such as `--threads`, on a command that does not search. A command may
+/// still define its own flag of that name.
 pub fn refuse_search_flags(
     line: &CommandLine,
     matches: &ArgMatches,

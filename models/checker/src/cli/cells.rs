@@ -185,8 +185,8 @@ impl Cells {
     }
 }
 
-/// True if the checker declined to decide a liveness property. A search that ran out of time or
-/// memory also leaves the property undecided, but its `reason` is empty.
+/// True if the checker declined to decide a liveness property. Unlike running out of time or
+/// memory, declining always comes with a reason.
 fn is_refused(kind: &str, holds: Option<bool>, reason: &[String]) -> bool {
     is_liveness(kind) && holds.is_none() && !reason.is_empty()
 }

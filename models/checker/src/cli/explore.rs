@@ -40,7 +40,7 @@ pub fn run(
         Ok::<_, UsageError>((subject, entry.open(subject, &parameters)?, parameters))
     };
     // With `--stateright`, prefer the instance that is built on `ActorModel`. If it fails to open,
-    // fall back to `asked` silently, because the user never named an instance.
+    // fall back to the default instance silently, because the user never named an instance.
     let as_actors = actor_instance(entry, asked, matches, flags).and_then(|it| open(it).ok());
     let (subject, opened, parameters) = as_actors.map_or_else(|| open(asked), Ok)?;
     note_flags_of_check(entry, &opened, matches)?;

@@ -5,7 +5,6 @@ use super::plan::{Plan, Planned};
 use crate::families::assumptions::for_liveness;
 use crate::families::request::Report;
 use crate::reports::report::Engine;
-use crate::search::actors::ROUNDS_NOT_USED;
 
 /// Returns a sentence such as "Liveness was checked in 2 of 3 instances."
 pub fn counted_line(decided: usize, instances: usize) -> String {
@@ -32,15 +31,8 @@ pub fn line<'a>(reports: impl IntoIterator<Item = &'a Report>) -> String {
         "Liveness is undecided."
     } else if any(|report| report.engine != Engine::Quorate) {
         "Liveness was not checked by this engine, and neither were steps or reductions."
-    } else if any(|report| {
-        report
-            .rounds
-            .iter()
-            .any(|it| it.starts_with(ROUNDS_NOT_USED))
-    }) {
-        "Liveness was not checked, because the fallback from --rounds checks only safety."
     } else if any(|report| report.rounds.is_some()) {
-        "Liveness was not checked, because the search by rounds skips it."
+        "Liveness was not checked, because --rounds checks only safety."
     } else if any(|report| !report.unchecked.is_empty()) {
         "Liveness was not checked, because symmetry skips it."
     } else {
@@ -65,7 +57,7 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     format!("{}{next}", line(reports))
 }
 
-/// Whether this instance accepts `--liveness`. `for_liveness` builds the model, so it runs last.
+/// Whether this instance accepts `--liveness`. The last test is slow, because it builds the model.
 fn can_add_liveness(planned: &Planned<'_>) -> bool {
     let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
     !entry.liveness_assumptions(instance, flags).is_empty()

@@ -55,8 +55,6 @@ mod violations;
 pub use json::json;
 pub use layout::{Table, paragraph, print};
 pub use line::{AddedCommand, CommandLine, Format};
-#[doc(hidden)]
-pub use liveness::line as liveness_line;
 pub(crate) use output::failure;
 pub use output::tables;
 use plan::Plan;

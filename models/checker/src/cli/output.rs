@@ -79,8 +79,8 @@ impl<'a> Printer<'a> {
         if let Some(listed) = listed.find(|listed| listed.instance == report.instance) {
             paragraph(&format!("Purpose: {}.", listed.summary));
         }
-        // Omit the depth if the search used subsumption (`tuples()` is then `Some`), because such a
-        // search is not breadth-first.
+        // Omit the depth if the search used subsumption, because such a search is not
+        // breadth-first.
         let depth = (report.tuples().is_none()).then(|| format!(", depth {}", report.states.depth));
         paragraph(&format!(
             "Search: {}; {} generated{}.\n",

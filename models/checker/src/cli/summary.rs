@@ -126,8 +126,8 @@ pub fn model(line: &CommandLine, all: &[&dyn Entry], checked: &[Checked<'_>]) {
     in_full(line, entry, reports);
     let shares = |entry: &&dyn Entry| entry.presentation().shared.is_some();
     let is_last = shares(&entry) && !all[checked.len()..].iter().any(shares);
-    // Print a blank line after the model only if no model has a one-line summary (`name_width` is
-    // `None`). One-line summaries are meant to fit the whole output on one screen.
+    // Separate the models with blank lines, unless some have one-line summaries. That compact form
+    // is meant to fit on one screen.
     match shared_line(line, checked).filter(|_| is_last) {
         Some(shared) => paragraph(&shared),
         None if name_width.is_none() => print(""),

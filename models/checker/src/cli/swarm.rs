@@ -106,9 +106,8 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// Adds the next batch of walks, which a child process ran, to the totals. `passed` holds the
-    /// state counts, or `None` if the child failed. This process then reruns the batch, because it
-    /// needs the model to build the report.
+    /// Adds a child process's batch of walks to the totals. If the child failed (`passed` is
+    /// `None`), repeats the batch here to build the report.
     fn add_batch(
         &mut self,
         passed: Option<child::States>,

@@ -138,8 +138,8 @@ impl Exhibit {
                     }
                     _ => true,
                 };
-                // A non-numeric parameter that enables a client request selects another scenario.
-                // Do not report that parameter as a bound on the request.
+                // If a non-numeric parameter enables a client request, it selects another scenario
+                // instead of lifting a bound. Do not report it.
                 let is_bound = is_number || it.action.kind != ActionKind::Request;
                 applies && is_bound && known.insert(it.key())
             });

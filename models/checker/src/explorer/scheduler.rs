@@ -155,8 +155,8 @@ impl Scheduler<'_> {
         classes.collect()
     }
 
-    /// Whether this step newly violates a safety property. If `is_free`, skips the properties that
-    /// are expected to fail, because a weakly consistent object violates a dozen of them by design.
+    /// Whether this step newly violates a safety property. In free play (without bounds), expected
+    /// violations do not count, because a weakly consistent object has a dozen of them by design.
     fn violates(&self, from: &ErasedState, action: &ErasedAction, to: &ErasedState) -> bool {
         let (model, properties, _) = self.exhibit.claimed.parts();
         let mut watched = properties.iter().filter(|it| it.expected || !self.is_free);

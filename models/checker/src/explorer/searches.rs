@@ -15,7 +15,7 @@ use crate::search::explore::panic_message;
 use crate::search::limits::Limits;
 use crate::search::{Options, Settings};
 
-/// The Explorer's background searches of one model (`exhibit`).
+/// The Explorer's background searches of one model.
 pub struct Searches {
     pub exhibit: Arc<Exhibit>,
     /// The most recently started search.
@@ -70,7 +70,8 @@ impl Searches {
         })
     }
 
-    /// Starts a search. `claim` is a property index: if given, deciding it ends the search.
+    /// Starts a search. If `claim` gives a property's index, the search ends once that property is
+    /// decided.
     pub fn start(self: &Arc<Self>, claim: Option<usize>, limits: Limits) -> Arc<Search> {
         let search = Arc::new(Search {
             claim,

@@ -311,8 +311,8 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
 
 /// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // Liveness properties depend on the steps before `from`, which the response omits. So require
-    // `play=free`, because that mode has no liveness properties.
+    // The response omits earlier steps, which liveness properties depend on. So require free play
+    // (the mode without bounds), which has no liveness properties.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,

@@ -39,8 +39,8 @@ pub trait AnyModel {
         self.check_mutant(mutant, &settings.options)
     }
 
-    /// Whether a single run matches all of `_signs`, each of which detects a feature or a fault.
-    /// Returns `None` if the search reaches `_states_max` before it can decide.
+    /// Whether a single run exercises all the given features and faults. Returns `None` if the
+    /// search reaches its state limit first.
     #[doc(hidden)]
     fn occur_together(&self, _signs: &[Sign], _states_max: usize) -> Option<bool> {
         None
@@ -170,8 +170,8 @@ where
     }
 }
 
-/// Checks a model's properties. `describe` formats a run for the report. If `engine` is
-/// `Engine::Quorate`, the callback `finally` runs after the search, and its result is returned too.
+/// Checks a model's properties. `describe` formats a run for the report. With Quorate's engine,
+/// also calls `finally` after the search, and returns its result.
 #[doc(hidden)]
 pub fn check_and<M, T>(
     named: Named,

@@ -239,8 +239,9 @@ impl<P: Serialize> ChosenInstance<P> {
     }
 }
 
-/// Selects the search algorithm: the user's choice, or else the one declared for the instance. With
-/// neither, an unmodified instance gets the full search, to reproduce its recorded state count.
+/// Selects the search algorithm: the user's choice, or else the one declared for the instance. If
+/// neither exists, an unmodified instance gets the full search, to reproduce its recorded state
+/// count.
 fn search_of<F: Family>(
     family: &F,
     chosen: &ChosenInstance<F::Parameters>,
@@ -258,11 +259,11 @@ fn search_of<F: Family>(
     }
 }
 
-/// Turns on symmetry reduction if the user has changed the instance's parameters and
-/// `allows_subsumption` is true. An explicit symmetry flag takes precedence.
+/// Turns on symmetry reduction if the user has changed the instance's parameters and the model
+/// allows subsumption. An explicit symmetry flag takes precedence.
 ///
-/// `allows_subsumption` accepts a liveness property only under partial synchrony. There, the
-/// subsumption search can check liveness even with symmetry reduction.
+/// This loses no liveness property, because the subsumption search checks liveness even with
+/// symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

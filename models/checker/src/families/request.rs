@@ -99,7 +99,7 @@ pub struct Report {
     /// Lines that show a run and name the growing parts of its state. Empty unless the search
     /// stopped because the state space looks infinite.
     pub growth: Vec<String>,
-    /// The number of steps in the counterexample to `Request::target`.
+    /// The length of the counterexample to the property that a mutant must violate.
     steps: Option<usize>,
     walks_taken: Option<u64>,
 }
@@ -209,8 +209,8 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
-        // `self.steps` is unset for a verdict that was added after the search, such as the
-        // soundness check of a reduction. Fall back to the length of the formatted run.
+        // A verdict that was added after the search, such as a reduction's soundness check, has no
+        // step count. Use the length of its formatted run instead.
         let described_steps = counterexample.as_ref().map(|run| run.steps.len());
         MutantReport {
             model: mutant.model,

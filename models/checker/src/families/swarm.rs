@@ -115,8 +115,8 @@ pub fn run(
     Ok((report, count))
 }
 
-/// The property names on the `reaches:` lines of `Family::SWARM`. The report counts the walks that
-/// satisfy each of these reachability properties.
+/// The reachability properties that the random walks should satisfy, as declared in
+/// `Family::SWARM`. The report counts the walks that satisfy each.
 pub fn events(entry: &dyn Entry) -> impl Iterator<Item = &'static str> + use<> {
     (entry.swarm().lines()).filter_map(|line| line.strip_prefix("reaches: "))
 }

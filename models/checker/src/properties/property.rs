@@ -182,7 +182,7 @@ impl<M: Model> Condition<M> {
         }
     }
 
-    /// The `cases` of a `LeadsTo`, or 1 for any other condition.
+    /// The number of trigger/goal pairs of a leads-to condition, or 1 for any other condition.
     pub(crate) fn cases(&self) -> usize {
         match *self {
             Condition::LeadsTo { cases, .. } => cases,
@@ -242,9 +242,9 @@ pub struct Property<M: Model> {
     pub condition: Condition<M>,
     /// Whether the property is expected to hold. It is false for an impossibility result.
     pub expected: bool,
-    /// True in the states where a bound, such as a maximum term, disables a protocol step. If the
-    /// cycle of every counterexample contains such a state, the property is reported as undecided.
-    /// Only liveness properties use this field.
+    /// True in the states where a bound, such as a maximum term, disables a protocol step. A cycle
+    /// through such a state is not a real counterexample. If there is no other, the property is
+    /// undecided. Only liveness properties use this field.
     pub bound: Option<OnState<M>>,
 }
 

@@ -68,8 +68,8 @@ pub struct Panic<M: Model> {
     /// A shortest run to the state in which the model panicked. `None` if the panic came before the
     /// first state was built, or if the search does not record runs.
     pub run: Option<Run<M>>,
-    /// The action that the search was executing or checking. Checking an action includes its next
-    /// state. `None` if the search was checking the last state of `run`, or listing its actions.
+    /// The action whose execution or result caused the panic. `None` if the panic occurred while
+    /// checking the last state of `run`, or while listing its actions.
     pub action: Option<M::Action>,
 }
 

@@ -1,8 +1,8 @@
 //! Records how a search ended and which reduction it used.
 //!
 //! [`CheckReport`](super::report::CheckReport) stores these facts only as text, because a new field
-//! would break its public API. The `of_released` functions parse that text, for callers that have
-//! only a `CheckReport`. Quorate's own checks use this module's types directly.
+//! would break its public API. This module can parse that text, for callers that have only a
+//! `CheckReport`.
 
 use std::fmt::{self, Display};
 
@@ -76,8 +76,8 @@ pub(crate) struct Subsumption {
 }
 
 impl Subsumption {
-    /// A report records the use of subsumption as an extra entry in its list of properties. That
-    /// entry's name is `NAMES[is_merged]`.
+    /// A report records the use of subsumption as an extra entry in its list of properties. These
+    /// are the entry's names without and with merging.
     pub const NAMES: [&str; 2] = [
         "no guard or invariant depends on a message's absence",
         "merged states only prove invariants",

@@ -55,8 +55,8 @@ pub(super) fn of<M: Model>(
             }
         }
     };
-    // If the run ends by stuttering, `of_cycle` prints the final state. Skip that for an unexpected
-    // violation, because the report already shows the state.
+    // For an expected violation that ends by stuttering, print the final state. The report of an
+    // unexpected violation already shows that state.
     match property.expected && begins >= report.steps.len() {
         true => vec![format!("{sentence}.")],
         false => of_cycle(&sentence, report, begins),

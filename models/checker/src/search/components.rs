@@ -234,8 +234,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Lowers the low-link of the state at `self.way[place]` to that of its visited successor
-    /// `target`, if the successor's is smaller.
+    /// Lowers the low-link of a state on the depth-first path to that of its successor `target`.
     fn reach(&mut self, place: usize, target: Number) {
         let [tagged, next] = self.way.get(place);
         let state = (tagged & !IS_NOT_ROOT) as usize;
@@ -250,7 +249,8 @@ impl<'a> Search<'a> {
 enum Fair {
     Yes,
     No,
-    /// Some strongly fair classes are starved. Holds the states that enable none of them.
+    /// The component starves a strongly fair action. The field lists the states that enable no such
+    /// action, which may still contain a fair component.
     Without(Vec<Number>),
 }
 

@@ -18,8 +18,8 @@ const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
-/// When the search compares states with `==` in addition to hashing them. Unless this is `Never`,
-/// the search keeps using `==` to the end for an actor model, or once it has seen a hash collision.
+/// When the search compares states with `==` in addition to hashing them. Once it has begun to
+/// compare, it continues to the end if it sees a hash collision or the model is an `ActorModel`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,

@@ -70,9 +70,8 @@ pub enum Finding {
     Vacuous,
     /// This fair run violates the property.
     Fails(Lasso),
-    /// No violation was found, but `LivenessProperty::bound` or `Model::within_boundary` cuts some
-    /// runs short. The field is a shortest path to a `LivenessProperty::bound` state, if such a
-    /// state cuts a run short.
+    /// No violation was found, but a bound or the model's boundary cuts some runs short. In the
+    /// case of a bound, the field is a shortest path to it.
     Bound(Option<Vec<Number>>),
 }
 

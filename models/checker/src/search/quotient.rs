@@ -27,8 +27,8 @@ use stateright::{Expectation, Model, Path};
 pub use crate::properties::SAME_STEPS;
 use crate::properties::{Condition, Fairness, OnCase, OnState, OnStep, Property, Run};
 
-/// `has_same_steps` compares transitions for 1/`ASKED` of the equivalence classes. It samples them
-/// because comparing a class's transitions takes several times as long as discovering the class.
+/// Transitions are compared for one in this many equivalence classes. Comparing a class's
+/// transitions takes several times as long as discovering the class.
 const ASKED: u64 = 8;
 
 /// True if [`Quotient::has_same_steps`] compares transitions for the class of `canonical`.
@@ -191,8 +191,8 @@ impl<M: Comparable> Quotient<M> {
     /// Tests that equivalent states behave alike. `other` must map the canonical form to an
     /// equivalent state. The test compares those two states on each state property.
     ///
-    /// For one class in eight, chosen by hash, [`commutes`](Quotient::commutes) must also hold for
-    /// two states: the result of `other`, and the state that `class` wraps.
+    /// For one class in eight, it also [compares transitions](Quotient::commutes). Both the
+    /// original state and the result of `other` must match the canonical form.
     pub fn has_same_steps(
         &self,
         class: &Representative<M::State>,

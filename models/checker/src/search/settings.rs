@@ -25,7 +25,8 @@ pub enum Search {
     Full,
     /// Skip a state if another differs from it only by having more messages.
     Subsumption,
-    /// Also unite sets of messages. An exact search confirms each violation.
+    /// Like subsumption, but also merge states that differ only in their messages. An exact search
+    /// confirms each violation.
     Merging,
 }
 

@@ -116,8 +116,8 @@ where
     (simulation.result(stopped), taken)
 }
 
-/// Calls `work(true)` on the current thread and `work(false)` on the other threads. If a thread
-/// hits a resource limit, returns that limit.
+/// Runs `work` on all threads. Its argument is true only on the calling thread. Returns the
+/// resource limit that a thread has hit, if any.
 fn on_all_threads(
     options: &Options<'_>,
     work: &(dyn Fn(bool) -> Option<End> + Sync),

@@ -50,11 +50,11 @@ pub trait Stepper<M: Model>: Send {
     /// search calls this at the start of each breadth-first level. The set only ever shrinks.
     fn look_for(&mut self, properties: &[usize]);
 
-    /// Holds `state` until the next `clear`. Returns the `candidate` index to pass to `keep`.
+    /// Stores `state` temporarily, until the next `clear`. Returns an index to pass to `keep`.
     fn propose(&mut self, state: M::State) -> usize;
 
-    /// Appends `i` to `containing` if `state` belongs to the set of states `planes[i]`. Every call
-    /// receives the same `planes`.
+    /// Evaluates the liveness predicates (`planes`) on `state`, and appends the indexes of the true
+    /// ones to `containing`. Every call receives the same predicates.
     fn mark(&mut self, state: &[Self::Word], planes: &[Plane], containing: &mut Vec<usize>);
 
     /// Whether to store a state's outgoing steps for the liveness check. Must return `true` for

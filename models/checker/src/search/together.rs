@@ -36,7 +36,7 @@ impl Sign {
     }
 }
 
-/// Maps a step to a bit mask of the `Sign`s that it matches, or to `None` to skip the step.
+/// Maps a step to a bit mask of the features and faults that it exercises, or to `None` to skip it.
 type Shown<'a, S, A> = dyn FnMut(&S, &A, &S) -> Option<u64> + 'a;
 
 /// Whether some run exercises all `count` features and faults. `shown` maps a step to a bit mask of
@@ -52,8 +52,8 @@ pub fn occur_together<M: Model<State: Hash, Action: Clone>>(
     let (mut sets, mut put_off) = (random.fork(), 0);
     // Draw a `u32`, because a `usize` would give different numbers on 32-bit machines.
     let mut below = move |count: usize| random.u32(..count as u32) as usize;
-    // The unexpanded states, keyed by `(seen.count_ones(), seen)`. `seen` is the bit mask of the
-    // features used on the path to the state.
+    // The unexpanded states, grouped by the features used on the way to them. The groups are sorted
+    // by their number of features.
     let mut open = BTreeMap::from([((0, 0), model.init_states())]);
     let (mut visited, mut actions) = (HashSet::new(), Vec::new());
     let mut path: Option<(u64, M::State)> = None;

@@ -83,8 +83,8 @@ impl Session<'_> {
                 tables.extend(self.tables(entry, reports));
             }
         }
-        // Random walks (swarms) follow only a `check` of all models. `check MODEL` reports only
-        // exhaustive searches.
+        // Take random walks only when all models are checked. `check MODEL` reports only exhaustive
+        // searches.
         let is_default_run = is_whole && (checked.len() > 1 || self.line.models.len() == 1);
         let swarms = match is_default_run && engine == Engine::Quorate {
             true => self.swarms(&models)?,
@@ -247,7 +247,8 @@ impl Session<'_> {
             settings.violations = Some(Listener(&announce));
             settings.options.threads = self.threads.div_ceil(lanes);
             if arguments::is_deep(self.matches) {
-                // `--deep` limits the states only of generated instances, which `Cells` checks.
+                // The state limit of `--deep` is only for generated instances, which are checked
+                // later.
                 settings.states_max = usize::MAX;
             }
             let report = check_with_diagnosis(planned, engine, settings, &what);

@@ -40,7 +40,7 @@ pub struct StaterightPage {
     client: ureq::Agent,
     searches: Arc<Searches>,
     limits: Limits,
-    /// Ensures that `complete` starts the search of all properties only once.
+    /// Ensures that the search of all properties starts only once.
     started: Arc<Once>,
     has_begun: Arc<Once>,
 }

@@ -149,8 +149,8 @@ impl Verdicts<'_> {
         }
     }
 
-    /// `steps` holds the possible steps after the path `before`. Labels the one that the
-    /// counterexample of `listed` takes, if it enters the cycle, closes it or misses a deadline.
+    /// Labels the next step of a counterexample if it enters the cycle, closes the cycle or misses
+    /// a deadline. `steps` lists all possible steps after the path `before`.
     fn mark_cycle(&self, listed: &Listed<'_>, before: &[usize], steps: &mut [Value]) -> Option<()> {
         let run = listed.run()?;
         let path = [&[run.initial], &run.actions[..]].concat();

@@ -13,8 +13,7 @@ const HEADER: &str = "\
 const LARGER: &str = "needs a larger size";
 const APART: &str = "cannot occur together";
 const NOT_FOUND: &str = "the search gave up";
-/// A legacy label that could mean either `APART` or `NOT_FOUND`. It is read as `NOT_FOUND`, the
-/// weaker statement.
+/// An old label that does not say whether the search was exhaustive. It is read as `NOT_FOUND`.
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
@@ -30,11 +29,11 @@ pub struct Row {
 #[derive(Clone, Default)]
 pub struct Array {
     pub rows: Vec<Row>,
-    /// The combinations whose features occur in one run only if the base instance's bounds are
-    /// raised. Each entry's `size` selects the smallest bounds that suffice.
+    /// The combinations that need larger bounds before one run can use all their features. Each
+    /// entry records the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations whose features never occur together in one run. The search was exhaustive
-    /// at each size that the generator tries.
+    /// The combinations whose features never occur together in one run. Exhaustive searches showed
+    /// this for all declared model sizes.
     pub apart: Vec<Combination>,
     /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,
@@ -92,8 +91,8 @@ impl Array {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// Sets `combination.size` to the maximum size among its subsets in `self.larger`. Returns
-    /// `None` if some subset of its features was never seen together in one run.
+    /// Gives `combination` the largest bounds that any subset of its features needs. Returns `None`
+    /// if some subset was never seen together in one run.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

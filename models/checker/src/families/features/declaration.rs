@@ -46,8 +46,8 @@ pub struct Declaration {
     pub generated_search: Option<Search>,
     /// The state limit for one generated instance of the default test tier (not `--deep`).
     pub instance_states_max: usize,
-    /// Limits the total states of the instances in one column of the coverage matrix (one fault,
-    /// with safety or liveness). Above the limit, the generator fills only `is_required` cells.
+    /// The state budget for all instances with one fault, counted separately for safety and
+    /// liveness. Beyond the budget, the generator covers only the required combinations.
     pub column_states_max: usize,
     base: Flags,
     liveness: Flags,

@@ -25,7 +25,7 @@ const ROW_TOGETHER_STATES_MAX: usize = 30_000;
 /// An instance may exceed the state limit by this factor to cover a required combination.
 const REQUIRED_FACTOR: usize = 3;
 
-/// `Column::smallest` gives up once more than this many candidates have exceeded the state limit.
+/// The search for a smallest instance gives up if more than this many candidates are too large.
 const TOO_LARGE_MAX: usize = 1;
 
 /// Adds instances to the covering array of `matrix`, and returns the result. Existing instances
@@ -161,8 +161,8 @@ impl Column<'_> {
         true
     }
 
-    /// Adds instances that cover the feature combinations in `cells`. Once the instances total
-    /// `column_states_max` states, a cell gets a new instance only if `is_required(cell)`.
+    /// Adds instances that cover the feature combinations in `cells`. Once the state budget is used
+    /// up, only required combinations get new instances.
     fn cover(&mut self, mut cells: Vec<Combination>) -> Result<(), String> {
         let declaration = self.given.declaration;
         let mut states = 0;
@@ -206,8 +206,9 @@ impl Column<'_> {
         }
     }
 
-    /// Returns the smallest instance that covers `cell`, and its state count. If `cell` is required
-    /// but its trial returns `Unsuitable`, retries with one more feature, such as a third process.
+    /// Returns the smallest instance that covers a combination, and its state count. If a required
+    /// combination has no suitable instance, retries with one more feature, such as a third
+    /// process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR

@@ -16,7 +16,7 @@ use crate::search::together::Sign;
 /// The name of a reachability property that is added to every generated instance.
 pub const TOGETHER: &str = "the features and the fault occur together in one run";
 
-/// The search for a witness of `TOGETHER` visits at most this many states.
+/// The state limit of the search for a run that uses all of an instance's features.
 pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
 
 /// An instance that is generated from a combination of features.
@@ -60,7 +60,7 @@ impl Generated {
             };
             Ok((generated, model))
         };
-        // `is_live` requests liveness checks, which symmetry reduction would skip.
+        // Use symmetry reduction only without liveness, because it would skip those properties.
         match declaration.has_symmetry() && !combination.is_live {
             true => with(true).or_else(|_: UsageError| with(false)),
             false => with(false),

@@ -90,8 +90,7 @@ pub struct Distribution {
     pub is_met: Option<bool>,
     /// The seed of the slowest run.
     pub slowest_seed: Option<u64>,
-    /// The slowest run, truncated if it is long. Among the distributions of one property, only the
-    /// one with the highest maximum time has this field set.
+    /// The slowest run, truncated if it is long. Only a property's slowest distribution has one.
     #[serde(skip)]
     pub slowest: Option<RunReport>,
     /// The times in ascending order. A stuck run has [`Duration::MAX`].

@@ -110,8 +110,8 @@ impl<'a> Layout<'a> {
         // A name is centred on its lane, so the outer lanes need room for half a name.
         let (left, right) = ((APPLICATION + FIRST).max(widest / 2), widest / 2);
         let width = i32::from(width).max(WIDTH_MIN.max(left + count * SIDE + right));
-        // Limit the lane spacing `apart` so that the last lane stays inside the right margin. That
-        // lane is at `left + (count - 3/4) * apart`.
+        // Limit the spacing so that the last lifeline stays inside the right margin. That lifeline
+        // is at `left + (count - 3/4) * apart`.
         let apart_max = 4 * (width - left - right) / (4 * count - 3).max(1);
         let apart = apart_max.min((width - SIDE - left) / count.max(1));
         let lanes = (0..count).map(|lane| left + apart / 4 + lane * apart);

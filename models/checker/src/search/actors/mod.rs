@@ -46,7 +46,7 @@ pub use sampling::confidence::meets;
 pub use sampling::settings::{Beginning, Sampling};
 pub use sampling::trial::{Moment, Sampler, Target, Trial, Wait};
 pub use sampling::world::Sampled;
-pub use verdicts::conclusions::{Facts, Measured, ROUNDS_NOT_USED, Reduced, Settled};
+pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 
 /// The reason why a reduction does not apply. The model needs a search with fewer reductions.
 #[derive(Debug)]

@@ -53,7 +53,7 @@ struct Phases<'a, 'b> {
     witnessed: Mask,
     /// The properties whose search is complete.
     complete: Mask,
-    /// The reason, if any, why it is unsound to start the `stable` search from an empty network.
+    /// Set if the liveness search cannot soundly start from an empty network. Holds the reason.
     refusal: Option<String>,
 }
 
@@ -163,7 +163,7 @@ impl Phases<'_, '_> {
         Ok(())
     }
 
-    /// Runs the post-stabilisation search from each state that `prefix` found since the last call.
+    /// Runs the post-stabilisation search from each state found since the last call.
     fn catch_up(&mut self) -> Result<Option<End>, Declined> {
         let Prefix {
             search,

@@ -29,7 +29,7 @@ pub enum Kind {
     EventuallyAlways,
     LeadsTo,
     /// No liveness condition. The search checks only that every chain of deliveries ends, and that
-    /// the safety properties in `Plan::throughout` hold.
+    /// safety still holds after stabilisation.
     DeliveriesEnd,
 }
 
@@ -85,11 +85,12 @@ pub struct Plan {
     pub leads_to: Mask,
     /// The sets of crashed actors under which liveness is checked. `downs[0]` has no actors.
     pub downs: Vec<Down>,
-    /// Like `downs`, for checking safety after stabilisation. Every liveness property contributes
-    /// its sets, even if that property is not being checked. Bit `i` of `Down::properties` selects
-    /// the client of `goals[i]`. The bit of the last goal means no client.
+    /// The sets of crashed actors under which safety is checked after stabilisation. They come from
+    /// all liveness properties, even unchecked ones. Here, each bit of a set's mask selects the
+    /// client of one goal, and the last goal has no client.
     pub safety_downs: Vec<Down>,
-    /// One entry per liveness property, then one of `Kind::DeliveriesEnd`. Empty in untimed models.
+    /// One entry per liveness property, plus a last entry that checks that deliveries end. Empty in
+    /// untimed models.
     pub goals: Vec<Goal>,
     pub rounds: Option<RoundHints>,
 }

@@ -16,7 +16,7 @@ use super::model::types::{CheckableActor, History};
 use super::model::{PartialSynchrony, PhasedAction};
 use super::phases::{self, Publish, Searched};
 use super::plan::Plan;
-use super::verdicts::conclusions::{Conclusions, ROUNDS_NOT_USED, Reduced, empty_exploration};
+use super::verdicts::conclusions::{Conclusions, Reduced, empty_exploration};
 use super::verdicts::replay;
 use crate::properties::{Exploration, Parts, Run, Verdict};
 use crate::search::Settings;
@@ -154,7 +154,7 @@ pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 
                 },
                 settings,
             )?;
-            reduced.facts.rounds = Some(format!("{ROUNDS_NOT_USED}, because {why}"));
+            reduced.facts.rounds = Some(format!("not used, because {why}"));
             return Ok(reduced);
         }
         Err(Declined(why)) if !model.obsolete.is_empty() => why,

@@ -26,7 +26,7 @@ pub(super) struct Searched {
     pub memory: Memory,
 }
 
-/// The overall result for a liveness property, whose parts may be checked separately (see `Case`).
+/// The result for a liveness property, combined over all its trigger/goal pairs.
 pub(super) struct Decision {
     /// The shortest counterexample.
     pub lasso: Option<Lasso>,

@@ -27,8 +27,8 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     next: Frontier<S::Word>,
 }
 
-/// States that await expansion. `words` concatenates their encodings. `numbers` holds their
-/// provisional ids in the visited table, which `Level::number` maps to final ids.
+/// A batch of states that await expansion: their concatenated encodings, and their provisional ids
+/// in the visited table.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,

@@ -142,7 +142,7 @@ impl PropertyMetadata {
     }
 }
 
-/// Lists the state predicates (`Plane`s) that the search must record to decide liveness.
+/// Lists the state predicates that the search must record to decide liveness.
 fn planes(properties: &[PropertyMetadata], stop_at: Option<&str>) -> Vec<Plane> {
     let mut planes = Vec::new();
     for (index, property) in properties.iter().enumerate() {
@@ -406,7 +406,8 @@ impl<'a> Search<'a> {
         level
     }
 
-    /// Updates `found`. Returns true if some property has both a witness and `ends_search` set.
+    /// Marks the properties that now have an example or a counterexample. Returns true if that ends
+    /// the search.
     fn settle_witnesses(&self) -> bool {
         let mut is_over = false;
         for (index, property) in self.properties.iter().enumerate() {

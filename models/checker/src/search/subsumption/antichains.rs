@@ -67,8 +67,8 @@ pub struct Candidate {
     pub key: Key,
     /// An estimate of how far the protocol has advanced. Lower values are expanded first.
     pub progress: u32,
-    /// The distinct permuted copies of the state's message set. There can be several, because
-    /// several permutations of processes can yield the same canonical `tuple`.
+    /// The state's message set under each permutation that makes the rest of the state canonical,
+    /// without duplicates.
     pub images: SmallVec<[(Summary, Vec<Id>); 1]>,
 }
 

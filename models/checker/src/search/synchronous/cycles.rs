@@ -66,8 +66,8 @@ impl Part {
             if part.edges().next().is_none() || !part.members.iter().any(|it| is_wanted(*it)) {
                 continue;
             }
-            // Symmetry reduction may rename processes along an edge (`permutes`). Fairness classes
-            // are then compared by `kind` alone, because renaming changes their `action`.
+            // If symmetry reduction renames processes along an edge, compare fairness classes only
+            // by their kind of action. The rest of a class depends on process ids.
             let classes = part.edges().filter_map(|edge| edge.class);
             let is_renamed = classes.clone().any(|class| class.permutes);
             let name = |class: Class| (class.kind, (!is_renamed).then_some(class.action));

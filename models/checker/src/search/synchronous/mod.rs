@@ -57,8 +57,8 @@ pub trait Synchronous {
     }
 }
 
-/// The worst-case number of timeouts until a liveness goal holds. A timeout on a cycle is not
-/// counted if it has a fairness [`Class`].
+/// The worst-case number of timeouts until a liveness goal holds. Timeouts on a cycle do not count
+/// if fairness applies to them.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Wait {
     /// The number of timeouts, or `u16::MAX` if the number is unbounded.
@@ -226,8 +226,8 @@ impl<S: Synchronous> Judge<'_, S> {
                 }
             }
         }
-        // `is_endless` means that a cycle contains a timeout with no fairness class. A run can
-        // repeat that cycle any number of times, so the number of timeouts is unbounded.
+        // A run can repeat a cycle arbitrarily often. If it contains a timeout to which no fairness
+        // applies, the number of timeouts is unbounded.
         if let Some(wait) = wait.as_mut().filter(|_| is_endless) {
             wait.timeouts = u16::MAX;
         }

@@ -1,5 +1,5 @@
-//! The search of the runs after stabilisation starts with an empty network. This module checks that
-//! this is sound: messages in flight must always be deliverable, and deliveries must terminate.
+//! The liveness search assumes that the network is empty at stabilisation. This module checks that
+//! this is sound: messages must always be deliverable, and deliveries must terminate.
 
 use foldhash::{HashMap, HashSet};
 

@@ -13,7 +13,7 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
-/// `Moves::close` gives up on reaching a fixed point after adding this many messages.
+/// The search gives up if steps that only send messages add more than this many to one state.
 const ANSWERS_MAX: u32 = 4096;
 
 /// The index of a [`Step`] in its [`Space`].
@@ -64,7 +64,7 @@ pub struct Moves {
     /// The envelope for each slot (bit position) of a message set.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
-    /// Caches permutations: `p` maps the envelope at bit `i` to the one at bit `images[p][i]`.
+    /// Caches where each permutation moves each message's bit: `images[permutation][bit]`.
     images: Vec<Vec<Option<Slot>>>,
     /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
@@ -171,8 +171,8 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // A step with the same result as an earlier one is skipped only if `is_plain`. The
-                // report needs every step that violates a property or is not a delivery.
+                // Skip a step with the same result as an earlier one, but only if it is a delivery
+                // that decides no property. The report needs all other steps.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {

@@ -13,7 +13,7 @@ use crate::search::synchronous::Mask;
 pub struct Obligations {
     /// The sets of crashed actors under which leads-to properties are checked. The first is empty.
     downs: Vec<Down>,
-    /// The `Goals` of each state (ignoring its messages), ORed over all the sets in `downs`.
+    /// The status of the properties in each state, combined over all sets of crashed actors.
     tuples: Vec<Goals>,
     /// The properties whose trigger became false again before their goal was reached.
     pub dropped: Mask,
@@ -38,8 +38,8 @@ impl Obligations {
         }
     }
 
-    /// True if the caller must call `note_step`, because a step between these states may make a
-    /// property's trigger false while its goal stays false.
+    /// A quick test of whether a step between these states might clear a trigger before its goal is
+    /// reached. If so, the caller must check the step with `note_step`.
     #[inline]
     pub fn may_drop(&self, from: TupleId, to: TupleId) -> bool {
         let [from, to] = [from, to].map(|it| self.tuples.get(it as usize));
@@ -47,8 +47,8 @@ impl Obligations {
             .is_some_and(|(from, to)| from.pending & to.idle != 0)
     }
 
-    /// Records the `Goals` of `tuple`. Also tries crashing each set in `downs`. If that clears a
-    /// trigger whose goal is unmet, adds the property to `dropped`.
+    /// Records the status of the properties in a new state. Also checks whether crashing some
+    /// actors there would clear a trigger before its goal is reached.
     pub fn note_tuple(&mut self, model: &dyn IdModel, tuple: &[Id], id: TupleId) {
         let mut first = None;
         for down in &self.downs {
@@ -59,8 +59,8 @@ impl Obligations {
     }
 
     pub fn note_step(&mut self, model: &dyn IdModel, from: &[Id], input: Input, to: &[Id]) {
-        // A pending delivery or random choice can still run after actors crash at stabilisation.
-        // Check those inputs under every set in `downs`. Check the others with all actors up.
+        // Actors may crash at stabilisation while a delivery or a random choice is pending. Check
+        // those steps with every set of crashed actors, and all other steps with no actor crashed.
         let may_be_in_flight = matches!(input, Input::Deliver(_) | Input::Choose(_));
         let downs = self
             .downs

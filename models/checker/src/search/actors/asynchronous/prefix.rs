@@ -31,9 +31,10 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found per tuple. `None` if outside the boundary.
+    /// The first state found with each tuple of local states. `None` if it is outside the boundary.
     pub first_states: Vec<Option<Number>>,
-    /// `is_noted[step][changes_history]` is true once the step is recorded for the report.
+    /// Whether each step has been recorded for the report: `[without, with]` a change of the
+    /// history.
     is_noted: Vec<[bool; 2]>,
     /// The first witness found for each property.
     pub witnesses: [Option<Witness>; Mask::BITS as usize],
@@ -59,8 +60,8 @@ impl<'a> Prefix<'a> {
             witnessed: 0,
             messages_max: 0,
         };
-        // Only a complete search can verify that forgetting obsolete messages is sound, and a
-        // search with a `distance` heuristic stops early.
+        // Discard obsolete messages only in a complete search, which can verify that this is sound.
+        // A search that is guided by distances stops early.
         prefix.steps.forgets_obsolete = prefix.distance.is_none();
         prefix.evaluate_tuple(0)?;
         prefix.search.keep(&mut prefix.steps)?;
@@ -121,7 +122,7 @@ impl<'a> Prefix<'a> {
         self.witnessed |= witnessed;
     }
 
-    /// Evaluates `within_boundary` and the properties on the newly found `self.search.tuple`.
+    /// Evaluates the model's boundary and the properties on the newly found state.
     fn evaluate_tuple(&mut self, id: TupleId) -> Result<(), Declined> {
         let (cache, tuple) = (&mut self.steps.cache, self.search.tuple.clone());
         let (is_within, witnessed) = cache.evaluate((&tuple, &[]), &[], !self.witnessed);
@@ -138,17 +139,17 @@ impl<'a> Prefix<'a> {
                 Ok(())
             }
             (false, true) => self.check_network(&tuple, &self.search.network.clone()),
-            // `within_boundary` rejected the state with an empty network, but might accept it with
-            // its messages. The user has not ruled that out with `ignore_network`.
+            // The boundary rejected the state without its messages, but might accept it with them.
+            // The user has not declared that the boundary ignores the network.
             (false, false) => Err(Declined::new(
                 "`within_boundary` may read the network: see `ModelCheck::ignore_network`",
             )),
         }
     }
 
-    /// Checks that `within_boundary` gives the same result with and without this state's messages.
-    /// With `ignore_network`, the `ActorModel`'s own properties are tested too. In that case the
-    /// results must also stay the same when actors are marked as crashed.
+    /// Checks that the model's boundary does not depend on this state's messages. If the user has
+    /// declared `ignore_network`, also checks the model's own properties, and checks that no result
+    /// depends on which actors are down.
     fn check_network(&mut self, tuple: &[Id], network: &[u32]) -> Result<(), Declined> {
         if !self.plan.has_ignore_network && bits::count(network) <= self.messages_max {
             return Ok(());
@@ -157,8 +158,9 @@ impl<'a> Prefix<'a> {
         let envelopes = bits::members(network).map(|it| self.search.moves.envelopes[it as usize]);
         let envelopes = envelopes.collect_vec();
         if !self.plan.has_ignore_network {
-            // Test each new largest network, because `within_boundary` may limit the number of
-            // messages. This search cannot respect such a limit, and might never end without it.
+            // Repeat the test whenever the network is larger than ever before. The boundary may
+            // limit the number of messages, and this search would not notice that and might never
+            // end.
             self.messages_max = bits::count(network);
             let (is_within, _) = cache.model.evaluate((tuple, &envelopes), &[], 0);
             return is_within

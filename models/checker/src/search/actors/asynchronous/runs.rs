@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Takes `(cache, new, old)`. True if the shortened run may end in state `new` instead of `old`.
+/// Decides whether a shortened run's final state can replace the original final state.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run under construction: its events so far, and the state that they lead to.
@@ -156,9 +156,9 @@ impl Prefix<'_> {
         })
     }
 
-    /// Builds a run that reaches state `number`, stabilises, and continues with `stable`. Shortens
-    /// the first part, but preserves the state in which each running actor stabilises. If
-    /// `is_whole`, also preserves the history and the states of the actors in `stable.down`.
+    /// Builds a run that reaches state `number`, stabilises, and continues with the steps in
+    /// `stable`. Shortens the part before stabilisation, but preserves the running actors' final
+    /// states. If `is_whole`, also preserves the history and the crashed actors.
     pub fn script(&mut self, number: Number, stable: Stabilised, is_whole: bool) -> Script {
         let prefix = self.shortened((number, None), &|_, tuple, target| {
             let mut differing = locals(tuple)

@@ -33,7 +33,8 @@ const OLDEST_EVERY: usize = 32;
 /// Beyond this depth the space is probably infinite, so the search always takes the oldest state.
 const DEPTH_MAX: usize = 256;
 
-/// The id of a canonical tuple, in order of discovery.
+/// Identifies a tuple of local states and history, up to symmetry. Ids follow the order of
+/// discovery.
 pub type TupleId = u32;
 
 /// A stored state. It stays stored even if a later state subsumes it.
@@ -88,22 +89,22 @@ pub struct Subsumption {
     /// The parent of each state, and the step from that parent.
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
-    /// The depth of each local state or history: the number of changes on the path that first
-    /// reached it. Symmetric values share an entry. `Antichain::cost` is a sum of these depths.
+    /// For each local state or history, the number of changes on the path that first reached it.
+    /// Symmetric values share an entry. A state's priority is the sum of these depths.
     depths: HashMap<u32, u32>,
-    /// The states to expand, lowest `Antichain::cost` first. Ties go to the one with most messages.
+    /// The states to expand, lowest cost first. Ties go to the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
     oldest: Number,
     pub expanded: usize,
     pub progress: Progress,
-    /// `tuple`, `network`, `id` and `cause` hold the successor that `propose` last computed, in
-    /// canonical form. [`Self::keep`] decides whether to store it.
+    /// The most recently computed successor, in canonical form and without its messages. It is not
+    /// stored until [`Self::keep`] accepts it.
     pub tuple: Tuple,
     pub network: Vec<u32>,
     id: TupleId,
     cause: (Number, StepId),
-    /// The permutations that put the successor in canonical form. `least[0]` has already been
-    /// applied to `tuple` and `network`.
+    /// The permutations that put the successor in canonical form. The first has already been
+    /// applied.
     least: Permutations,
     image: Vec<u32>,
 }
@@ -126,8 +127,8 @@ impl Subsumption {
         search
     }
 
-    /// Computes the successor of `parent` under `step`, which `keep` can then store. Returns the id
-    /// of its tuple, and whether that tuple is new.
+    /// Computes a successor of `parent`, without storing it. Returns the id of its tuple of local
+    /// states, and whether that tuple is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);
@@ -256,7 +257,7 @@ impl Subsumption {
                 "actors keep sending new messages without changing their states",
             ));
         }
-        // `moves.close` may have dropped obsolete messages. If so, check for subsumption again.
+        // If the previous call has discarded obsolete messages, check for subsumption again.
         if !bits::is_subset(&self.image, &self.network) && self.is_subsumed(space.cache()) {
             return Ok(());
         }

@@ -79,7 +79,7 @@ impl<A: CheckableActor, C, H: History> States<'_, A, C, H> {
 }
 
 /// Checks the synchronous phase of each run. Supports only [`Liveness`](crate::Liveness)
-/// properties, [`DELIVERIES_END`], and the safety properties listed in `model.throughout`.
+/// properties, [`DELIVERIES_END`], and the safety properties that apply after stabilisation.
 fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     parts @ (model, properties, _): Parts<'_, PartialSynchrony<A, C, H>>,
     scopes: &Scopes,
@@ -122,8 +122,8 @@ fn search<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
                 state.actors.crashed.iter().positions(|it| *it),
                 0..model.liveness.len(),
             );
-            // `plan.goals` has one entry per liveness property, and a last one for safety. `plain`
-            // selects that last entry if no liveness property has started a client in this run.
+            // Safety has its own entry, after those of the liveness properties. It covers the runs
+            // in which no liveness property has started a client.
             let plain = (plan.throughout != 0 && !state.has_client()).then_some(own.end);
             let covering = mask(
                 own.clone()
@@ -204,7 +204,7 @@ pub fn explore_timed<A: CheckableActor, C: Send + Sync + 'static, H: History + '
         parts,
         facts: Facts::default(),
     };
-    // The safety properties in `model.throughout` must also be checked after stabilisation.
+    // Some safety properties must also be checked after stabilisation.
     let unfinished =
         (found.verdicts).extract_if(.., |it| is_throughout(&it.property) && it.witness.is_none());
     own.extend(unfinished.map(|it| it.property));

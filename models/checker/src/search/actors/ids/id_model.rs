@@ -122,8 +122,8 @@ pub trait IdModel: Send {
     fn changes_some_history(&self, record: Record) -> bool;
     /// The number of histories interned so far.
     fn histories(&self) -> usize;
-    /// Applies each list of updates to the first `count` interned histories, giving
-    /// `result[list][history]`. An entry is `None` if the updated history is not among them.
+    /// Applies each list of updates to each of the first `count` interned histories. The result is
+    /// indexed by list, then by history. `None` means that the updated history is not one of those.
     fn known_histories_after(
         &self,
         lists: &mut dyn Iterator<Item = &[Record]>,
@@ -151,8 +151,8 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Evaluates the `open` properties in `state`, with the actors in `down` crashed. Returns
-    /// `(within_boundary, the properties for which this state is an example or counterexample)`.
+    /// Returns whether `state` is within the model's boundary, and the `open` properties for which
+    /// it is an example or a counterexample. The actors in `down` count as crashed.
     fn evaluate(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -78,8 +78,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread. Both caches share the interned values. `wanted` selects
-    /// the properties whose `Clause`s the new cache evaluates.
+    /// Returns a cache for another thread. Both caches share the interned values. The new cache
+    /// evaluates only the `wanted` properties.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),

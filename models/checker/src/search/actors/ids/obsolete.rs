@@ -19,7 +19,7 @@ use crate::search::actors::Declined;
 pub struct ObsoleteMessages {
     /// Caches the model's `is_obsolete` for each `(local state, envelope)`.
     is_declared: HashMap<(Id, Id), bool>,
-    /// The pairs that `is_declared` maps to `true`, in order of discovery.
+    /// The pairs for which the message is declared obsolete, in order of discovery.
     pairs: Vec<(Id, Id)>,
     /// Indexed by local state. Lists `(successor, an event that causes the step)`.
     successors: Vec<Vec<(Id, Event)>>,

@@ -37,20 +37,21 @@ pub struct Views {
     /// The clauses that read part of an actor's state.
     of_actors: Vec<(Mask, Clause)>,
     of_history: Vec<(Mask, Clause)>,
-    /// For each [`Clause::Every`], its index in `of_actors` and the bit of its property.
+    /// The clauses that must hold for every actor, as an index into `of_actors` and a property's
+    /// bit.
     pub(super) of_all: Vec<(usize, Mask)>,
     values: Mirror<Vec<ErasedState>>,
-    /// Caches two ids per actor state: that of its projections (in `values`), and its `Class`.
+    /// For each actor state, the id of the values that the clauses read, and its equivalence class.
     of_locals: Vec<[Option<Id>; 2]>,
-    /// Maps a `Class` and a permutation to the permuted state's projections (an id in `values`).
+    /// For each equivalence class and permutation, the id of the values that the clauses read.
     classes: Lists,
-    /// `histories`, `actors`, `pairs` and `joint` each cache the results of one `Clause` variant.
-    /// In each mask, a property's bit is set if one of its clauses is true.
+    /// This field and the next three cache the results of one kind of clause each. A property's bit
+    /// is set if one of its clauses is true.
     histories: Vec<Option<Mask>>,
     actors: HashMap<(Class, Id), Mask>,
     pairs: HashMap<(Class, Class), Mask>,
     joint: HashMap<(Tuple, Id), Mask>,
-    /// Caches one actor's result for a [`Clause::Every`]. The `usize` is an index into `of_actors`.
+    /// Caches one actor's result for a clause that must hold for every actor.
     satisfied: HashMap<(Class, usize), Mask>,
 }
 
@@ -265,8 +266,8 @@ impl Cache {
     ) -> (bool, Mask) {
         let open = open & self.properties.unscoped;
         let own = self.model.evaluate((tuple, envelopes), down, open);
-        // If there is no property to evaluate, check symmetry only for states outside the boundary
-        // (`!own.0`). At worst, the search then covers extra states, which the boundary excludes.
+        // With no property to evaluate, check symmetry only if the boundary rejects the state.
+        // Wrongly accepting a symmetric state is safe, because it only makes the search cover more.
         if open == 0 && own.0 {
             return own;
         }

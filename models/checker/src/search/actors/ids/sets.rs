@@ -34,12 +34,12 @@ impl Hash for Set {
 
 pub struct Sets {
     table: Mirror<Set>,
-    /// Maps a set of actor states to an index into `classes`. That entry lists the equivalence
-    /// classes of those states. Two states are equivalent if no property can distinguish them.
+    /// The equivalence classes in each set of actor states, as an index into `classes`. Two states
+    /// are equivalent if no property can distinguish them.
     lists: HashMap<Id, u32>,
     classes: Lists,
-    /// These three maps cache the results of `Clause::History`, `Clause::Actor` and `Clause::Pair`.
-    /// In the keys, an `Id` is a set of histories. A `u32` is an index into `classes`.
+    /// These three maps cache the properties' results on a set of histories, on one actor's set of
+    /// states, and on two actors' sets.
     histories: HashMap<Id, Mask>,
     actors: HashMap<(u32, Id), Mask>,
     pairs: HashMap<(u32, u32), Mask>,
@@ -128,9 +128,9 @@ impl Cache {
         })
     }
 
-    /// `tuple` represents many global states: the product of a set of histories and one set of
-    /// states per actor. Returns the properties that have an example or a counterexample in that
-    /// product. Ignores `Clause::Joint`, which reads all actors at once.
+    /// Evaluates the properties on many states at once: every combination of one history and one
+    /// state per actor from the sets in `tuple`. Returns the properties that have an example or a
+    /// counterexample there. Skips conditions that read all actors at once.
     pub fn witnessed_by_members(&mut self, tuple: &[Id]) -> Mask {
         let (history, lists) = (
             tuple[HISTORY],

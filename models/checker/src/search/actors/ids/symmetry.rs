@@ -40,12 +40,12 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// Caches the result of `Cache::orbit(part, id)`.
+    /// Caches each value's orbit, and the value's position in it.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
     renamed: Arc<Mutex<Renamed>>,
-    /// The number of calls of `Cache::compared`, which uses this count to sample states.
+    /// The number of states considered for a symmetry check so far, which drives the sampling.
     tuples: usize,
     /// The timeout events that `Cache::note` has already recorded for the report.
     pub noted: HashSet<(Mark, Input)>,
@@ -99,7 +99,8 @@ impl Cache {
         (first, IDENTITY)
     }
 
-    /// Returns `(first, by)`. The orbit begins with `images[first]`, which `by` maps to `id`.
+    /// Returns the index in `images` at which a value's orbit begins, and the permutation that maps
+    /// the orbit's first member to that value.
     #[inline]
     pub fn orbit(&mut self, part: Part, id: Id) -> (u32, Permutation) {
         let known = self.orbits.places[table(part, id)]

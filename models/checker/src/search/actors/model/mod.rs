@@ -63,7 +63,8 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// If `None`, timers have no durations, and fire in rounds after stabilisation.
     pub(crate) durations: Option<Durations>,
     pub(super) liveness: Vec<Liveness<A>>,
-    /// For each liveness property, its index in `obligations`, or `None` if it has no trigger.
+    /// For each leads-to property, the index of its trigger and goal in `obligations`. `None` for
+    /// other liveness properties.
     obligation_of: Vec<Option<usize>>,
     obligations: Vec<Obligation<A, C, H>>,
     /// Whether a liveness property may read the history. If so, steps keep recording the history
@@ -73,8 +74,9 @@ pub struct PartialSynchrony<A: CheckableActor, C, H: History> {
     /// Whether the system stabilises in its initial state, with freshly set timers.
     pub(crate) is_timed_from_start: bool,
     pub(crate) host: Option<NewHost<A>>,
-    /// Whether to omit `Drop` actions where possible. A `Drop` is needed if its message could
-    /// arrive after stabilisation, or if another enabled action would violate `within_boundary`.
+    /// Whether to omit actions that drop a message, where never delivering it has the same effect.
+    /// Drops remain if the message could arrive after stabilisation, or if the model's boundary
+    /// blocks another action.
     omits_drops: bool,
 }
 
@@ -88,7 +90,7 @@ pub struct Phased<S, T> {
     pub(crate) has_history: bool,
     /// The timers that have fired in this round. A round ends when all enabled timers have fired.
     fired: BTreeSet<(Id, T)>,
-    /// One flag per entry of `obligations`: true if it was triggered and its goal is still unmet.
+    /// For each pair of a trigger and a goal, whether the trigger has fired and the goal is unmet.
     pending: Vec<bool>,
     /// The liveness property whose client (`Liveness::with_client`) is active in this run.
     client: Option<&'static str>,
@@ -266,8 +268,7 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         let down = crashed(&state.actors);
         let tolerant = self.liveness.iter().filter(|it| it.down.contains(&down));
         let clients = tolerant.map(|it| it.client.as_ref().map(|_| it.name));
-        // `own` adds a `Stabilise` action that starts no client. It is needed to check the
-        // properties of the wrapped `ActorModel`.
+        // The wrapped model's own properties need a way to stabilise without starting a client.
         let own = (self.keeps_history() && down.is_empty()).then_some(None);
         let clients = own.into_iter().chain(clients);
         let may_lose =

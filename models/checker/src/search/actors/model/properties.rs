@@ -243,8 +243,8 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         added.iter().cloned().chain(defaults).map(lifted).collect()
     }
 
-    /// Replaces the fairness of timeouts (`ROUNDS`) with the assumption that time keeps passing.
-    /// This suffices if timers have durations, because the durations decide which timer fires.
+    /// Replaces the fairness of timeouts with the assumption that time keeps passing. This suffices
+    /// if timers have durations, because the durations decide which timer fires.
     pub(crate) fn let_time_pass(fairness: &mut [Fairness<Self>]) {
         for it in fairness.iter_mut().filter(|it| it.name == ROUNDS) {
             *it = Fairness::weak(

@@ -45,7 +45,8 @@ impl Mark {
 pub struct Tally<T> {
     /// A bit set of `Mark`s for each timer.
     timers: RwLock<BTreeMap<T, u8>>,
-    /// The kinds of steps that were marked `Disabled` (index 0) and `Outside` (index 1).
+    /// The kinds of steps that were removed by a bound on an actor's state, and by
+    /// `within_boundary`.
     removed: Mutex<[BTreeSet<String>; 2]>,
     has_changed: AtomicBool,
     /// The sets of actors that were down at stabilisation. Only the unreduced search records them.

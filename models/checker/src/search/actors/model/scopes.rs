@@ -199,7 +199,8 @@ pub struct Scopes {
     /// True if the user has declared, with `ignore_network`, that neither `within_boundary` nor the
     /// properties read the network.
     pub has_ignore_network: bool,
-    /// The properties that are exempt from `ignore_network`, such as "no deadlock".
+    /// The properties that read the network even if the user declares `ignore_network`, such as "no
+    /// deadlock".
     pub reads_network: Vec<&'static str>,
     /// Set if the user requested a search that explores one round (term or ballot) at a time.
     pub rounds: Option<RoundHints>,

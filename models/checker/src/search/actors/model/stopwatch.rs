@@ -39,8 +39,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// True if `state` meets the assumptions of `liveness[index]`: it is past stabilisation, it
-    /// uses that property's client (if any), and the property tolerates its set of crashed actors.
+    /// Whether a liveness property applies in `state`. The system must have stabilised, with the
+    /// property's client (if any) and with a set of crashed actors that the property tolerates.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable

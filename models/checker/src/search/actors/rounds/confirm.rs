@@ -37,21 +37,21 @@ pub enum Target<'a> {
     Property(usize),
 }
 
-/// `(distance, Some((step, is_cross_round)))`: a state's distance from the target, and the next
-/// step towards the target.
+/// A state's distance from the target, and the next step towards it. The flag is true if that step
+/// delivers a message from another round.
 type NextHop = (u16, Option<(Step, bool)>);
 
-/// The paths to an unconfirmed example or counterexample. `rounds` lists the last round first. For
-/// each round, it maps a state's [`signature`] to that state's distance and next step.
+/// The paths to an unconfirmed example or counterexample. For each round, last round first, it
+/// stores each state's distance from the target and its next step.
 #[derive(Default)]
 pub struct Guide {
     rounds: Vec<(Round, HashMap<Tuple, NextHop>)>,
     farthest: u16,
 }
 
-/// Returns a lookup key that a real state shares with its abstract state in `round`. Permuting the
-/// actors does not change the key. The user's abstraction functions (`keys`) are applied to the
-/// history, and to each actor that has not reached `round`.
+/// Returns a lookup key that is the same for a real state and its abstraction in `round`, under any
+/// permutation of the actors. Of the history, and of actors in earlier rounds, it covers only the
+/// parts that later rounds can observe.
 fn signature(cache: &mut Cache, keys: &mut Keys, round: Round, tuple: &[Id]) -> Tuple {
     let tuple = map_tuple(tuple, |_, id| cache.first_member(id));
     let images = cache.group.all().map(|by| {

@@ -83,7 +83,7 @@ impl Results {
     }
 }
 
-/// A set of states without messages. `parents[i]` is the start state that first led to state `i`.
+/// A set of states without messages, each with the start state that first led to it.
 #[derive(Default)]
 struct Traced {
     tuples: Lists,
@@ -110,7 +110,8 @@ struct Layer {
 /// The result of searching a round from one start state.
 struct Visit {
     suspected: Mask,
-    /// This search's contribution to `Layer::ends`. `None` if the search stopped early.
+    /// The states reached, reduced to the parts that later rounds can observe. `None` if the search
+    /// stopped early.
     ends: Option<Lists>,
     limit: Option<End>,
     progress: Progress,
@@ -131,7 +132,7 @@ pub struct Pass<'a> {
     histories: usize,
     /// The properties whose suspected example or counterexample was not reproduced in the model.
     unconfirmed: Mask,
-    /// For each property, the number of calls to `confirm` in this round.
+    /// For each property, the number of suspected examples or counterexamples in this round.
     suspects: [usize; Mask::BITS as usize],
 }
 
@@ -194,8 +195,9 @@ impl<'a> Pass<'a> {
         Ok(end)
     }
 
-    /// Checks that the finished rounds' history updates commute. Returns `Ok(false)` if a limit
-    /// prevents that. If the search `has_stopped` at a limit, only a short check is attempted.
+    /// Checks that the finished rounds' history updates commute. Returns `Ok(false)` if a resource
+    /// limit prevents the check. If the search has already stopped, the check runs only if it is
+    /// quick.
     fn check_histories(&self, workers: &mut [Worker], has_stopped: bool) -> Result<bool, Declined> {
         let (monitor, histories) = (self.monitor, self.histories);
         if !self.recorder.is_affordable(histories, monitor, has_stopped) {
@@ -273,8 +275,8 @@ impl<'a> Pass<'a> {
     }
 
     /// Builds the start states of `round` from the previous round's end states, up to symmetry. An
-    /// end state reduces each local state and history to a *key*: the part that later rounds can
-    /// observe. A start state expands each key to the set of matching values from earlier rounds.
+    /// end state keeps only what later rounds can observe. A start state replaces each of its parts
+    /// by the set of all known local states or histories that look the same.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]

@@ -35,9 +35,10 @@ pub struct Pool {
     /// One map for local states and one for histories, indexed by [`Part`]. Each maps an id to the
     /// lowest round that reached it. An id from the initial state maps to `None`.
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state per symmetry orbit, and whether [`Self::close`] has expanded that state.
+    /// One local state of each symmetry class, and whether its steps have been computed.
     orbits: Vec<(Id, bool)>,
-    /// The rounds in which each message was sent: `[as of the last call to close, as of now]`.
+    /// The rounds in which each message was sent. The first value dates from the last call of
+    /// `close`, and the second is current.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -100,7 +101,7 @@ impl Pool {
     /// Returns `None` if a resource limit was reached.
     ///
     /// The work is incremental. Local states added since the last call are tried with every input.
-    /// Older states are tried only with the messages whose `Sent` value has changed.
+    /// Older states are tried only with the messages that have since been sent in another round.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

@@ -24,17 +24,19 @@ use crate::search::actors::model::scopes::Round;
 use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 
-/// The number of `(history, Effect)` pairs that `check_commutation` handles in a few seconds.
+/// The commutation check handles this many pairs of a history and an update in a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// One step's updates to the history variable, without leading and trailing no-ops.
+/// One step's updates to the history variable. Updates at either end are omitted if they change
+/// nothing.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
 pub struct Recorder {
-    /// Whether each `Record` is assumed to be a no-op. Symmetric records have the same flag.
+    /// Whether each history update is assumed to change nothing. Symmetric updates have the same
+    /// flag.
     is_no_op: HashMap<Record, bool>,
-    /// The lowest and the highest round in which each `Effect` occurred.
+    /// The lowest and the highest round in which each sequence of updates occurred.
     effects: HashMap<Effect, (Round, Round)>,
 }
 
@@ -100,7 +102,8 @@ impl Recorder {
         }
     }
 
-    /// Clears `is_no_op` for each record that changes some history. Returns true if a flag changed.
+    /// Finds the updates that were wrongly assumed to change no history. Returns true if there are
+    /// any.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_no_op
@@ -126,8 +129,8 @@ impl Recorder {
             && (!has_stopped || pairs <= QUICK_PAIRS_MAX)
     }
 
-    /// Checks the condition on the first `histories` interned histories. Returns `Ok(false)` if
-    /// `may_continue` has stopped the check.
+    /// Checks that updates from different rounds commute on the first `histories` interned
+    /// histories. Returns `Ok(false)` if `may_continue` has stopped the check.
     pub fn check_commutation(
         &self,
         workers: &mut [Worker],
@@ -166,7 +169,7 @@ impl Recorder {
         };
         let all = effects.iter().zip(tables.iter().flatten());
         for ((early, after_early), (late, after_late)) in iproduct!(all.clone(), all) {
-            // Poll once for each value of `early`.
+            // Check the resource limits once per row of pairs.
             if early == late && !may_continue() {
                 return Ok(false);
             }

@@ -19,7 +19,8 @@ pub struct RoundSearch {
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// For each `StepId`, whether `check_boundary` has tested a state that the step leads to.
+    /// For each step, whether one of its target states has been tested against the model's
+    /// boundary.
     is_taken: Vec<bool>,
 }
 

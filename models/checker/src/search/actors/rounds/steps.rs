@@ -26,7 +26,8 @@ pub struct RoundSteps<'a> {
     pub recorder: Recorder,
     pub all: Vec<(Step, Effect)>,
     known: HashMap<(Id, Option<Id>), Range<StepId>>,
-    /// Caches `(set of histories, updates) -> updated histories`, with one result set per key.
+    /// Caches the result of updating a set of histories. The result is split into sets that look
+    /// the same to later rounds.
     pub histories: HashMap<(Id, Effect), SmallVec<[Id; 2]>>,
 }
 

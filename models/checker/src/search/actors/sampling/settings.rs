@@ -46,13 +46,14 @@ pub struct Sampling {
     /// Begin each failover at a timeout of a failing actor, such as its last heartbeat
     #[arg(long, global = true)]
     pub at_timeout: bool,
-    /// A run that waits longer is stuck; most end once their goal has lasted for a tenth of this
+    /// The time limit for reaching a goal; most runs end once their goal has held for a tenth of
+    /// this
     #[arg(long = "horizon-ms", global = true, value_name = "MS", default_value = "20000", value_parser = duration)]
     pub horizon: Duration,
     /// Demand that --percent of the runs reach each goal within this time
     #[arg(long = "within-ms", global = true, value_name = "MS", value_parser = duration)]
     pub within: Option<Duration>,
-    /// The quantile of --within-ms
+    /// The percentage of runs that must meet --within-ms
     #[arg(long, global = true, default_value_t = 99.0, value_parser = percent)]
     pub percent: f64,
     /// Measure only this liveness property: all or part of its name; may be repeated

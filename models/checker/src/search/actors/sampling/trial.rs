@@ -49,11 +49,11 @@ pub struct Course {
     pub woken: Option<Id>,
     /// True if too many steps ran without time passing, or if too many events were queued.
     pub is_flooded: bool,
-    /// True if the goal held for the confirmation period (see `Trial::settle`), then became false.
+    /// True if the goal seemed to hold permanently, but then became false again.
     pub has_relapsed: bool,
     /// The examples and counterexamples found so far, as `(property index, run length in states)`.
     pub witnessed: Vec<(usize, usize)>,
-    /// The part of the run that `Trial::recorded` selects.
+    /// The recorded part of the run.
     pub moments: Vec<Moment>,
 }
 
@@ -137,11 +137,12 @@ impl Trial<'_> {
         (wait, std::mem::take(world.course()))
     }
 
-    /// Warms the system up, crashes actors, and measures the time to reach the goal of `all[own]`.
+    /// Warms the system up, crashes actors, and measures the time until the goal holds again. `own`
+    /// is the index of the measured property in `all`.
     ///
-    /// By default, the warm-up waits for that same goal. If `all[own]` has a client, the warm-up
-    /// prefers the goals of properties that have no client and are expected to hold. If such
-    /// properties exist, the client starts only at the crash, so that its requests are new.
+    /// The warm-up normally waits for the same goal. But a property's client should start only at
+    /// the crash, so that its requests are new. In that case, the warm-up waits for the goals that
+    /// have no client and are expected to hold, if there are any.
     fn fail_over(
         &self,
         world: &mut dyn World,

@@ -364,7 +364,8 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Priority::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // A `Host` timeout has no `Action`, so pass `Recover` to the properties as a stand-in.
+            // The wrapper's own timeout is not an action of the model. Pass `Recover` to the
+            // properties as a stand-in.
             self.evaluate(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),
@@ -467,7 +468,8 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
         }
     }
 
-    /// Asserts that a reported step matches `ActorModel::next_state`, unless a `Host` is in use.
+    /// Asserts that a reported step matches `ActorModel::next_state`, unless the actors are
+    /// wrapped.
     fn confirm(&self, before: &State<A, H>, action: &Action<A>) {
         if self.hosts.is_empty() && self.course.states < self.trial.recorded.end {
             let mut before = before.actors.clone();

@@ -22,14 +22,14 @@ pub const SHOWN_STEPS: usize = 40;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// `encoded[DOWN]` identifies a configuration's crashed actors, as an index into
-/// `Configurations::downs`. It reuses the `LAST_DELIVERED` slot, which this search does not need.
+/// The position at which a configuration stores its set of crashed actors. It takes the place of
+/// the last delivered message, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type IdList = SmallVec<[Id; 24]>;
 
-/// The id of an interned configuration. A liveness search stores each configuration with the
-/// initial history, and with `NONE` as the local state of each crashed actor.
+/// The id of an interned configuration: the local states, the history and the crashed actors. A
+/// liveness search resets the history, and erases the states of crashed actors.
 pub type Configuration = u32;
 
 /// The safety properties that are checked after stabilisation.
@@ -79,8 +79,8 @@ pub struct Configurations {
     /// The timeouts and random choices of each local state.
     inputs: HashMap<Id, Vec<Input>>,
     spans: HashMap<Id, Vec<(Id, Span)>>,
-    /// Maps `(actor, class)` to the local state that represents the class when the actor is down. A
-    /// class is a set of local states that no property can tell apart.
+    /// One representative state of a crashed actor for each equivalence class. Two states are
+    /// equivalent if no property can tell them apart.
     representatives: HashMap<(usize, u32), Id>,
     /// The cached step for each history, local state and input.
     steps: HashMap<(Id, Id, Input), Option<Step>>,
@@ -157,9 +157,9 @@ impl Configurations {
         self.open() & self.cache.properties.unscoped != 0
     }
 
-    /// Returns the undecided state properties for which the configuration `encoded` is an example
-    /// or a counterexample. `before` is the preceding configuration, or empty if there is none. The
-    /// check is incremental, so it requires that `witnessed` found nothing in `before`.
+    /// Returns the undecided state properties for which a configuration is an example or a
+    /// counterexample. Only the changes since `before` are evaluated, so that configuration must
+    /// have decided nothing. Pass an empty `before` to evaluate everything.
     #[inline]
     pub fn witnessed(&mut self, before: &[Id], encoded: &[Id]) -> Mask {
         if self.open() == 0 {
@@ -242,8 +242,8 @@ impl Configurations {
         number
     }
 
-    /// Interns a configuration, keeping only data that properties may read. The history and the
-    /// local states come from `tuple`. The crashed actors come from `downs[down]`.
+    /// Interns the configuration in which the actors `downs[down]` have crashed. Keeps only the
+    /// data that properties may read.
     pub fn of(&mut self, down: usize, tuple: &[Id]) -> Configuration {
         let mut encoded = Tuple::from_slice(tuple);
         encoded[DOWN] = down as Id;

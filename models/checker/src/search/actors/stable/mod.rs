@@ -166,7 +166,7 @@ impl Searches {
         self.0.is_empty()
     }
 
-    /// Searches the runs after stabilisation, starting from `tuples`.
+    /// Searches the runs after stabilisation, starting from each given state with an empty network.
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
         // `has_livelock` is set when a liveness violation ends the whole check. The safety searches
         // then stop too, because a livelock could keep them busy forever.
@@ -213,8 +213,8 @@ impl Searches {
         }
     }
 
-    /// Checks `properties` from one stabilisation state: local states `tuple`, messages `network`
-    /// and crashed actors `down`. `open` marks the leads-to properties whose goal is pending.
+    /// Checks `properties` from one state at stabilisation, including its messages. `open` marks
+    /// the leads-to properties that are already waiting for their goals.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,

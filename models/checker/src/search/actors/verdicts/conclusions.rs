@@ -35,9 +35,6 @@ pub fn empty_exploration<M: stateright::Model>() -> Exploration<M> {
     }
 }
 
-/// The prefix of [`Facts::rounds`] if the search fell back to subsumption.
-pub const ROUNDS_NOT_USED: &str = "not used";
-
 /// Search results that supplement an [`Exploration`].
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
@@ -193,8 +190,8 @@ impl<A: CheckableActor, C, H: History> Conclusions<'_, A, C, H> {
             Within::Ticks(ticks, run) => (None, ticks, run),
         };
         let time = ticks.map(|it| model.durations().duration(it));
-        // The reduced search (`tuples.is_some()`) assumes an empty network at stabilisation. A
-        // lossless network might never become empty, so a replayed run must confirm `time`.
+        // The reduced search assumes an empty network at stabilisation. A lossless network might
+        // never become empty, so a replayed run must confirm the worst-case time.
         if timeouts.is_none() && run.is_none() && self.facts.tuples.is_some() && !model.is_lossy() {
             return Err(unconfirmed(liveness.name));
         }

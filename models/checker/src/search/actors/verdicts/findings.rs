@@ -11,8 +11,8 @@ pub const GROWS: &str = "After stabilisation, this run keeps reaching new states
 /// `Some` only for a client request or for the expiry of a timer that has a duration.
 pub type TimedEvent = (Option<Ticks>, Event);
 
-/// `(state, index)`: `state` is the last state before stabilisation. In a subsumption search,
-/// `index` identifies the set of crashed actors. In a full search, it selects an action of `state`.
+/// The point at which a run stabilises: the last state before stabilisation, and an index. The
+/// index selects the crashed actors in a subsumption search, and an action in a full search.
 pub type Origin = (Number, usize);
 
 /// A run as a list of interned events, which `replay` turns into a run of the model.

@@ -146,9 +146,8 @@ pub fn continued<A: CheckableActor, C, H: History>(
     for _ in 0..3 * usize::from(cycle.is_some()) {
         let (first, mut lap) = (run.last().clone(), lap.to_vec());
         run.cycle = Some(run.steps.len());
-        // The fairness check mistakes a cycle of a single timeout for stuttering, and rejects the
-        // cycle if another timeout is enabled. Give the cycle a second step by turning the first
-        // tick of the delay into a `Wait`.
+        // The fairness check would mistake a one-step cycle for stuttering, which is unfair if
+        // another timer can fire. Split the step in two: wait one tick, and then take the timeout.
         let is_other = |(action, next): &(_, _)| {
             matches!(action, PhasedAction::Timed { .. }) && *next != first
         };

@@ -10,12 +10,13 @@ use crate::search::synchronous::{Mask, Node};
 /// A report truncates a run that keeps reaching new states after this many timeouts.
 const SHOWN_SEGMENTS: usize = 12;
 
-/// `Walker::grown` measures state sizes only after a path has this many new states. The limits are
-/// for `[liveness, safety]`. The second is lower, because the model's history may keep growing.
+/// The test for an infinite state space starts once a path has this many new states, for liveness
+/// and for safety. Safety's limit is lower, because the model's history may keep growing.
 const COUNTED_MAX: [usize; 2] = [2_000, 200];
-/// The bytes that `Walker::grown` adds to the measured size of each state.
+/// The estimated fixed cost of storing a state, in bytes.
 const OVERHEAD: usize = 256;
-/// A path is assumed infinite once its new states exceed this many bytes, scaled by memory limit.
+/// A path is assumed to be infinite once its new states exceed this many bytes. A higher memory
+/// limit raises the threshold.
 const NOVELTY_MAX: usize = 8 << 20;
 
 /// The steps that a run takes once the system is synchronous, and the start of its cycle, if any.
@@ -41,8 +42,8 @@ pub enum Ending {
 }
 
 impl Walker<'_, '_> {
-    /// Rebuilds the first `count` edges of the run to `node`. Fails if the graph abstracts away
-    /// some timers (`omits_timers`), because its paths may then not be real runs.
+    /// Rebuilds the first `count` edges of the run to `node`. Fails on a reduced graph, whose paths
+    /// may not be real runs.
     pub fn run_to(&mut self, node: Node, count: usize) -> Result<Vec<Segment>, Ending> {
         match self.graph.omits_timers {
             true => Err(Ending::NotReplayable),
@@ -80,9 +81,9 @@ impl Walker<'_, '_> {
         })
     }
 
-    /// `novelty` estimates the bytes of the new states on the current path. Returns that estimate
-    /// with `node` added, or fails if it suggests an infinite state space. A state does not count
-    /// as new if only its clock zone is new, because there are finitely many zones.
+    /// Detects an infinite state space. Adds the size of `node` to `novelty`, the total size of the
+    /// new states on the current path, and fails if that is too large. A new clock zone alone does
+    /// not count, because there are finitely many zones.
     pub fn grown(&mut self, novelty: usize, node: Node) -> Result<usize, Ending> {
         let all = &*self.context.configurations;
         if novelty > self.context.monitor.settings.scaled_by_memory(NOVELTY_MAX) {

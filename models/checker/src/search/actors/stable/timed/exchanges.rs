@@ -37,9 +37,8 @@ use crate::search::synchronous::{Mask, each};
 /// The id of a stored state. Only the start state and the quiescent states of a search are stored.
 pub type State = u32;
 
-/// Offsets into an encoded state, counted from the end of its local states, history and
-/// crashed actors. `WATCH` holds the liveness property's status. `SET` holds the id of the list of
-/// timers started so far. The messages in flight start at `NETWORK`, in `Exchanges::sort` order.
+/// An encoded state has three fields after the actors' states and the history. These are their
+/// offsets: the liveness property's status, the timers started so far, and the messages in flight.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -98,7 +97,7 @@ struct Summary {
 struct Frame {
     state: Fingerprint,
     result: Summary,
-    /// The index in `Exchanges::summaries` of the most recently searched successor's `Summary`.
+    /// The index of the result for the most recently searched successor.
     last: u32,
     /// The offsets at which this frame's data begin in the `encoded` and `events` stacks.
     encoded: usize,
@@ -444,9 +443,9 @@ impl Exchanges {
         })
     }
 
-    /// Applies `causes` to `from`, and returns the reachable quiescent states as an index into
-    /// `self.ends`. `causes` holds one timeout, a client's requests, or nothing. Requests arrive in
-    /// every order, and the network drains after each one.
+    /// Returns the quiescent states that can follow `causes`, as an index into `self.ends`. The
+    /// causes are one timeout, a client's requests, or nothing. Requests arrive in every order, and
+    /// the network drains after each one.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_>,
@@ -516,8 +515,8 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds a path from `from` to `end`, which must be a result of [`Self::ends_after`] for
-    /// `from` and `causes`. Events from `causes` get the delay `Some(0)`. Other events get `None`.
+    /// Rebuilds the steps from `from` to `end`, a quiescent state that can follow `causes`. Only
+    /// the causes are timed steps. They get a delay of zero.
     pub fn path_between(
         &mut self,
         context: &mut Context<'_>,

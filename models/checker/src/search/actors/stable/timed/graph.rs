@@ -44,8 +44,8 @@ pub struct Edge {
     end: State,
     /// True if the liveness goal is pending at some point on this edge, including its source node.
     pub is_due: bool,
-    /// For "P leads to Q", true if Q is pending before, throughout and after this edge. Always true
-    /// for other kinds of property.
+    /// Whether a leads-to property waits for its goal along this whole edge, including both ends.
+    /// Always true for other kinds of property.
     pub continues: bool,
 }
 
@@ -60,8 +60,8 @@ impl Target for Edge {
 pub struct Shared {
     pub exchanges: Exchanges,
     pub zones: Zones,
-    /// Caches the quiescent states that can follow a timeout. The value is an index into
-    /// `exchanges.ends`, and the key is `(configuration, timer id, Watch::pack())`.
+    /// Caches the quiescent states that can follow a timeout, by configuration, timer and the
+    /// status of the liveness property.
     ends: HashMap<(Configuration, Id, Id), u32>,
     expansions: u32,
     canonical: HashMap<Configuration, (Configuration, SmallVec<[Permutation; 8]>)>,
@@ -69,12 +69,12 @@ pub struct Shared {
     images: HashMap<(u32, Permutation, u32), u32>,
 }
 
-/// The zone graph of one property. A node made by `Walker::start` holds the state at stabilisation,
-/// including the messages in flight. Every other node holds the actors' states, the bounds on their
-/// timers, and a flag `is_open`. For "P leads to Q", the flag means that P held and Q is pending.
+/// The zone graph of one property. A start node holds the state at stabilisation, with its
+/// messages. Every other node holds the actors' states and the bounds on their timers. For a
+/// leads-to property, it also records whether the goal is pending.
 pub struct Graph {
     pub goal: Goal,
-    /// Enables two reductions: symmetry, and the omission of free timers (see the module's docs).
+    /// Enables two reductions: symmetry, and the omission of timers that only restart themselves.
     /// With these reductions, a path in the graph is not a run of the model.
     pub omits_timers: bool,
     nodes: Lists,
@@ -114,13 +114,13 @@ impl Graph {
         node
     }
 
-    /// Interns the node `(configuration, zone, is_open = false)`, without a parent.
+    /// Interns a node that has no parent and no pending leads-to goal.
     pub fn root(&mut self, configuration: Configuration, zone: u32) -> Node {
         self.intern(&[configuration, zone, 0], NONE)
     }
 
-    /// Decodes a node into `(configuration, zone, is_open)`. For a node made by `Walker::start`,
-    /// returns `Err` with the state in which the network stabilises.
+    /// Decodes a node into its configuration, its zone, and whether a leads-to goal is pending. For
+    /// a start node, returns `Err` with the state at stabilisation.
     pub fn parts(&self, node: Node) -> Result<(Configuration, u32, bool), State> {
         match *self.nodes.get(node) {
             [configuration, zone, is_open] => Ok((configuration, zone, is_open == 1)),
@@ -215,9 +215,9 @@ impl<'b> Walker<'_, 'b> {
         })
     }
 
-    /// Returns the encoded state in which timer `id` expires, and the resulting events. The
-    /// `CLIENT` timer yields the client's requests. An actor's timer yields a timeout if its `due`
-    /// guard is true. Otherwise that timer restarts and yields no event.
+    /// Returns the state in which timer `id` expires, and the events that this causes. The client's
+    /// timer sends its requests. An actor's timer causes a timeout if the model's `due` guard
+    /// allows it, and otherwise just restarts.
     fn causes(
         &mut self,
         (configuration, is_open): (Configuration, bool),
@@ -298,10 +298,11 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Returns a bit mask of the timers that the next zone can omit (see "Free timers" above).
+    /// Returns a bit mask of the timers that the next zone can omit, because they only restart
+    /// themselves.
     ///
-    /// `is_bound` excludes the timers that were just set or that `zone` already tracks. They may be
-    /// unable to fire here, so calling `is_idle` on them could explore unreachable states.
+    /// Timers that were just set, or that `zone` tracks, are not even tested. They may be unable to
+    /// fire here, so the test could explore unreachable states.
     fn free(
         &mut self,
         zone: Option<u32>,
@@ -371,8 +372,8 @@ impl<'b> Walker<'_, 'b> {
             timer_list,
             set,
             free,
-            // Resets the clock that measures the wait for the goal. `DeliveriesEnd` always resets
-            // this clock, because it measures no wait and a running clock would add zones.
+            // Resets the clock that measures the wait for the goal. Without a liveness goal, always
+            // reset it, because a running clock would only add zones.
             restarts: !continues || self.graph.goal.kind == Kind::DeliveriesEnd,
         };
         let zone = self.shared.zones.after(firing, timers);

@@ -21,7 +21,7 @@ use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 /// The maximum number of timeouts in a counterexample to a deadline. Scales with the memory limit.
 const LATE_RUN_MAX: usize = 250_000;
 
-/// The value of `longest` for a node from which no run ever has to wait for the goal.
+/// The worst-case time of a node from which no run ever has to wait for the goal.
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
@@ -47,7 +47,8 @@ struct LivenessSearch<'a, 'b> {
     labels: &'a mut Labels,
     /// The roots still to visit, each with the estimated size of the states that lead to it.
     roots: VecDeque<(Node, usize)>,
-    /// For each node on the DFS stack, its maximum arrival time and a size estimate as in `roots`.
+    /// For each node on the depth-first path, its latest arrival time and the estimated size of the
+    /// states before it.
     path_totals: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.

@@ -15,7 +15,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The total number of insertions. `recent` is the same count, but `ends_of` resets it.
+    /// The total number of insertions. `recent` counts only those of the current search.
     inserted: usize,
     pub recent: usize,
 }

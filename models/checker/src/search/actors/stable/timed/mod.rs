@@ -128,7 +128,7 @@ impl Property {
         let search =
             |walker: Walker<'_, '_>, node| liveness::visit(walker, &mut self.results, node);
         match from_start((&mut self.graph, shared, context), start, search) {
-            // On a tie, prefer the state found earlier (lower `origin`): its run is often shorter.
+            // On a tie, prefer the state found earlier, because its run is often shorter.
             Ok((time, _))
                 if time > NEVER
                     && self
@@ -233,15 +233,15 @@ impl Timed {
             })
     }
 
-    /// Discards each violation and each property's `ending` if `is_it` returns true for its
-    /// `Start::origin`. The search must not be resumed afterwards.
+    /// Discards the violations and other early results of the runs whose starting point satisfies
+    /// `is_it`. The search must not be resumed afterwards.
     pub fn forget(&mut self, is_it: impl Fn(Origin) -> bool) {
         self.violations.retain(|it| !is_it(it.3.origin));
         (self.properties.iter_mut()).for_each(|it| _ = it.ending.take_if(|it| is_it(it.1.origin)));
     }
 
     /// The longest wait for the goal, in ticks, or `None` if no run waited. Use it only for
-    /// comparisons, because a wait of zero ticks may be returned as `NEVER`.
+    /// comparisons: a wait of zero ticks may appear as a negative number.
     pub fn worst(&self, property: usize) -> Option<i64> {
         let own = self
             .properties
@@ -251,8 +251,8 @@ impl Timed {
         (own.worst.as_ref().map(|it| it.0)).or(was_due.then_some(NEVER))
     }
 
-    /// Returns a property's result. `is_complete` means that every `Start` has been visited. Only
-    /// then does the result include the worst-case time to reach a liveness goal.
+    /// Returns a property's result. It includes the worst-case time only if `is_complete`, which
+    /// means that the search has covered every state at stabilisation.
     pub fn finding(
         &mut self,
         context: &mut Context<'_>,
@@ -285,8 +285,8 @@ impl Timed {
             (Some((Ending::Cascade(_), _)), _) => return Finding::Open(CASCADE.to_owned(), None),
             (Some((Ending::TooLong, _)), _) => return Finding::Open(TOO_LONG.to_owned(), None),
             _ if !is_complete => None,
-            // No worst-case time was recorded. If `was_due`, some run waited for the goal, but for
-            // zero ticks. Otherwise no run waited.
+            // No worst-case time was recorded. Either the longest wait took zero ticks, or no run
+            // waited.
             (_, None) => {
                 let was_due = self.shared.exchanges.due >> it.graph.goal.property & 1 == 1;
                 was_due.then_some(Within::Ticks(Some(0), None))

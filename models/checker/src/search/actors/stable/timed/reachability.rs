@@ -19,13 +19,14 @@ use crate::search::synchronous::Node;
 /// Once a discrete state has this many clock zones, the search tries to over-approximate zones by
 /// their convex hulls. After a failure, it retries when the number of expanded nodes has doubled.
 const HULLS_FROM: usize = 64;
-/// The budget of `settles_by_hulls`, in convex hulls per node that the exact search has expanded.
+/// The over-approximation may compute this many convex hulls per node of the exact search.
 const HULLS_PER_NODE: usize = 16;
 
 /// An expanded node: `(discrete state id, clock zone id, index of the parent node)`.
 type Expanded = (u32, u32, Option<usize>);
 
-/// Caches the results of `is_settled`. Both fields map a discrete state's id to clock zone ids.
+/// Caches, for each discrete state, the clock zones in which the goal is known to stay true, and
+/// those in which it may not.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,

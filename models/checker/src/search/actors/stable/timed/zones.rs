@@ -22,8 +22,8 @@ pub struct Zone {
     pub timer_list: TimerList,
     /// Row `i`, column `j` holds the least upper bound of `time(i) − time(j)`, in ticks.
     bounds: Vec<i64>,
-    /// `latest[i]` is `max(time(i)) - max(time(0))`. Time is measured from stabilisation, except
-    /// that "P leads to Q" measures it from the moment at which the run starts waiting for Q.
+    /// For each point in time, its latest possible value minus the latest possible value of the
+    /// present. Both are measured from stabilisation, or from the trigger of a leads-to property.
     latest: Vec<i64>,
 }
 
@@ -83,9 +83,9 @@ impl Zone {
         })
     }
 
-    /// Builds the zone for `timer_list`, with position `now` as the new present. For each timer,
-    /// `kept` returns `Ok(old position)` to keep its expiry, or `Err(remaining time)` to set a new
-    /// one.
+    /// Advances the present to position `now`, and builds the zone for a new list of timers. For
+    /// each timer, `kept` gives its old position (`Ok`), or its remaining time if it is new
+    /// (`Err`).
     fn moved(
         &self,
         now: usize,
@@ -125,7 +125,7 @@ pub struct Firing {
     pub timer_list: u32,
     /// The timers that the step starts or restarts, as the id of an interned list.
     pub set: u32,
-    /// A mask of the pending timers whose expiry is not tracked: see "Free timers" in `graph`.
+    /// A mask of the timers that the zone omits, because they only restart themselves.
     pub free: u64,
     /// Whether the measurement of worst-case latency restarts at this step.
     pub restarts: bool,
@@ -156,8 +156,8 @@ impl Zones {
         Arc::clone(&self.zones[zone as usize])
     }
 
-    /// Returns a copy of `zone` in which timer `i` has the id `images[i]`. The copy orders its
-    /// timers as the list `timer_list` does. That list must contain every id in `images`.
+    /// Renames the timers of `zone`: timer `i` gets the id `images[i]`. The result orders them as
+    /// in `timer_list`, which must contain all the new ids.
     pub fn renamed(&mut self, zone: u32, images: &[Id], timer_list: u32) -> u32 {
         let image =
             self.zones[zone as usize].renamed(images, &self.timer_lists[timer_list as usize]);
@@ -206,8 +206,8 @@ impl Zones {
         )
     }
 
-    /// Returns the zone after `firing`. `set` is the list that [`Firing::set`] refers to. It must
-    /// include the fired timer if that timer is pending again after the step.
+    /// Returns the zone after `firing`. `set` lists the timers that the step starts. It must
+    /// include the fired timer if that timer is running again afterwards.
     pub fn after(&mut self, firing: Firing, set: &[Id]) -> u32 {
         if let Some(known) = self.successors.get(&firing) {
             return *known;
