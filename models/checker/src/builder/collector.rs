@@ -157,8 +157,8 @@ impl<'a> Collector<'a> {
             }
             all.push((own, trial));
         }
-        // Drop the empty distributions, in which no run had to wait for the goal. Keep them if the
-        // user asked for them, or if a liveness property would have no result at all.
+        // Drop the empty distributions, in which no run had to wait for the goal. A liveness
+        // property keeps them if the user chose how runs begin, or if it has no other result.
         if target.is_none() || settings.from.is_empty() && all.iter().any(|it| it.0.runs > 0) {
             all.retain(|it| it.0.runs > 0);
         }

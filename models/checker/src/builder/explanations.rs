@@ -256,7 +256,7 @@ impl<M: Checkable> Check<M> {
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
         // The last property states that subsumption was sound. If the search stopped with all other
-        // properties decided, that is not in doubt: each has a replayed run as evidence.
+        // properties decided, no verdict relies on that: each has a replayed run as evidence.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

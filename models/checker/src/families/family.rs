@@ -262,8 +262,8 @@ fn search_of<F: Family>(
 /// Turns on symmetry reduction if the user has changed the instance's parameters and the model
 /// allows subsumption. An explicit symmetry flag takes precedence.
 ///
-/// This loses no liveness property, because the subsumption search checks liveness even with
-/// symmetry reduction.
+/// A model with liveness properties allows subsumption only under partial synchrony. There, the
+/// subsumption search checks liveness even with symmetry reduction.
 fn add_symmetry<F: Family>(
     family: &F,
     chosen: &mut ChosenInstance<F::Parameters>,

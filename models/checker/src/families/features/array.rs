@@ -32,8 +32,8 @@ pub struct Array {
     /// The combinations that need larger bounds before one run can use all their features. Each
     /// entry records the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations whose features never occur together in one run. Exhaustive searches showed
-    /// this for all declared model sizes.
+    /// The combinations whose features never occur together in one run. The search was exhaustive
+    /// at each model size that the generator tried.
     pub apart: Vec<Combination>,
     /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,

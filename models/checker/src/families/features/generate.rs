@@ -207,8 +207,8 @@ impl Column<'_> {
     }
 
     /// Returns the smallest instance that covers a combination, and its state count. If a required
-    /// combination has no suitable instance, retries with one more feature, such as a third
-    /// process.
+    /// combination is unsuitable for a reason other than its size, retries with one more feature,
+    /// such as a third process.
     fn smallest(&self, cell: Combination) -> Result<Option<(Combination, usize)>, String> {
         let factor = if is_required(cell) {
             REQUIRED_FACTOR

@@ -53,7 +53,7 @@ struct Phases<'a, 'b> {
     witnessed: Mask,
     /// The properties whose search is complete.
     complete: Mask,
-    /// Set if the liveness search cannot soundly start from an empty network. Holds the reason.
+    /// The reason, if any, why it is unsound to assume an empty network at stabilisation.
     refusal: Option<String>,
 }
 

@@ -1,5 +1,5 @@
-//! The liveness search assumes that the network is empty at stabilisation. This module checks that
-//! this is sound: messages must always be deliverable, and deliveries must terminate.
+//! The searches after stabilisation start with an empty network. This module checks that this is
+//! sound: messages must always be deliverable, and deliveries must terminate.
 
 use foldhash::{HashMap, HashSet};
 

@@ -31,7 +31,8 @@ pub struct Prefix<'a> {
     pub steps: Steps,
     pub search: Subsumption,
     pub obligations: Obligations,
-    /// The first state found with each tuple of local states. `None` if it is outside the boundary.
+    /// The first state found with each tuple of local states and history. `None` if it is outside
+    /// the boundary.
     pub first_states: Vec<Option<Number>>,
     /// Whether each step has been recorded for the report: `[without, with]` a change of the
     /// history.

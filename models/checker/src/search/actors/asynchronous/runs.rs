@@ -11,7 +11,7 @@ use crate::search::actors::ids::{Cache, Event, Input, Part, Tuple, locals};
 use crate::search::actors::verdicts::findings::{Script, Stabilised};
 use crate::search::subsumption::{NO_PARENT, Number};
 
-/// Decides whether a shortened run's final state can replace the original final state.
+/// Decides whether a shortened run's final state (given first) can replace the original one.
 type IsWanted<'a> = dyn Fn(&mut Cache, &[Id], &[Id]) -> bool + 'a;
 
 /// A run under construction: its events so far, and the state that they lead to.

@@ -90,7 +90,7 @@ pub struct Subsumption {
     pub causes: Vec<(Number, StepId)>,
     message_sets: Vec<u32>,
     /// For each local state or history, the number of changes on the path that first reached it.
-    /// Symmetric values share an entry. A state's priority is the sum of these depths.
+    /// Symmetric values share an entry. A state's cost starts as the sum of these depths.
     depths: HashMap<u32, u32>,
     /// The states to expand, lowest cost first. Ties go to the state with the most messages.
     queue: BinaryHeap<(Reverse<u32>, u32, Reverse<Number>)>,
@@ -128,7 +128,7 @@ impl Subsumption {
     }
 
     /// Computes a successor of `parent`, without storing it. Returns the id of its tuple of local
-    /// states, and whether that tuple is new.
+    /// states and history, and whether that tuple is new.
     #[inline]
     pub fn propose(&mut self, cache: &mut Cache, parent: &Parent, step: Move) -> (TupleId, bool) {
         self.cause = (parent.number, step.step);

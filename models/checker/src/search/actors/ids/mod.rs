@@ -79,7 +79,7 @@ impl Cache {
     }
 
     /// Returns a cache for another thread. Both caches share the interned values. The new cache
-    /// evaluates only the `wanted` properties.
+    /// evaluates state clauses only for the `wanted` properties.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),

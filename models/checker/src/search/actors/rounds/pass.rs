@@ -276,7 +276,7 @@ impl<'a> Pass<'a> {
 
     /// Builds the start states of `round` from the previous round's end states, up to symmetry. An
     /// end state keeps only what later rounds can observe. A start state replaces each of its parts
-    /// by the set of all known local states or histories that look the same.
+    /// by the set of local states or histories from earlier rounds that look the same.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]

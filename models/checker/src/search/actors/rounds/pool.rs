@@ -101,7 +101,7 @@ impl Pool {
     /// Returns `None` if a resource limit was reached.
     ///
     /// The work is incremental. Local states added since the last call are tried with every input.
-    /// Older states are tried only with the messages that have since been sent in another round.
+    /// Older states are tried only with messages that are new, or newly sent in a second round.
     pub fn close(
         &mut self,
         workers: &mut [Worker],

@@ -27,8 +27,8 @@ use crate::search::subsumption::map_chunks;
 /// The commutation check handles this many pairs of a history and an update in a few seconds.
 const QUICK_PAIRS_MAX: usize = 1 << 24;
 
-/// One step's updates to the history variable. Updates at either end are omitted if they change
-/// nothing.
+/// One step's updates to the history variable. Updates at either end are omitted if they are
+/// assumed to change nothing.
 pub type Effect = SmallVec<[Record; 2]>;
 
 #[derive(Clone, Default)]
@@ -102,8 +102,7 @@ impl Recorder {
         }
     }
 
-    /// Finds the updates that were wrongly assumed to change no history. Returns true if there are
-    /// any.
+    /// Corrects each wrong guess that an update changes no history. Returns true if there was one.
     pub fn corrects_guesses(&mut self, cache: &mut Cache) -> bool {
         let wrong = self
             .is_no_op

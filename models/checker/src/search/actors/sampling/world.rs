@@ -364,8 +364,8 @@ impl<A: CheckableActor, C, H: History + 'static> Actors<'_, A, C, H> {
             .for_each(|it| _ = self.schedule([it; 2], Priority::Message, Event::Wake(id)));
         if let Some(before) = before {
             self.fill_network();
-            // The wrapper's own timeout is not an action of the model. Pass `Recover` to the
-            // properties as a stand-in.
+            // The timeout of an actor's host (such as a simulated disk) is not an action of the
+            // model. Pass `Recover` to the properties as a stand-in.
             self.evaluate(Some((
                 &before,
                 action.clone().unwrap_or(ActorModelAction::Recover(id)),

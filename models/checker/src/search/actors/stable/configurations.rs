@@ -22,8 +22,8 @@ pub const SHOWN_STEPS: usize = 40;
 /// The search checks its resource limits once per this many states.
 pub const CHECK_EVERY: u32 = 1 << 12;
 
-/// The position at which a configuration stores its set of crashed actors. It takes the place of
-/// the last delivered message, which this search does not need.
+/// The position at which a configuration stores the index of its set of crashed actors. It takes
+/// the place of the last delivered message, which this search does not need.
 const DOWN: usize = LAST_DELIVERED;
 
 pub type IdList = SmallVec<[Id; 24]>;

@@ -111,7 +111,7 @@ impl Turns {
 struct Stepping<'a, 'b>(&'a mut Lists, Context<'b>);
 
 impl Stepping<'_, '_> {
-    /// `encoded` must be the decoded configuration of `state`.
+    /// `encoded` must be the list of ids that encodes the configuration of `state`.
     fn enabled(&mut self, state: &[Id], encoded: &[Id]) -> Vec<Event> {
         let all = &mut *self.1.configurations;
         let envelopes = state[2..].chunk_by(Id::eq).map(|copies| copies[0]);

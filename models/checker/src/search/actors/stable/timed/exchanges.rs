@@ -37,8 +37,9 @@ use crate::search::synchronous::{Mask, each};
 /// The id of a stored state. Only the start state and the quiescent states of a search are stored.
 pub type State = u32;
 
-/// An encoded state has three fields after the actors' states and the history. These are their
-/// offsets: the liveness property's status, the timers started so far, and the messages in flight.
+/// An encoded state has three fields after its configuration. These are their offsets: the liveness
+/// property's status, the id of the list of timers started so far, and the messages in flight. The
+/// messages must stay sorted, so that equal states have equal encodings.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;

@@ -74,8 +74,8 @@ pub struct Shared {
 /// leads-to property, it also records whether the goal is pending.
 pub struct Graph {
     pub goal: Goal,
-    /// Enables two reductions: symmetry, and the omission of timers that only restart themselves.
-    /// With these reductions, a path in the graph is not a run of the model.
+    /// Enables two reductions: symmetry, and the omission of free timers (see the module's docs).
+    /// With these reductions, a path in the graph may not be a run of the model.
     pub omits_timers: bool,
     nodes: Lists,
     /// The node from which each node was first reached, or `NONE`.
@@ -298,8 +298,8 @@ impl<'b> Walker<'_, 'b> {
         ends.is_ok_and(|ends| ends.iter().all(is_same))
     }
 
-    /// Returns a bit mask of the timers that the next zone can omit, because they only restart
-    /// themselves.
+    /// Returns a bit mask of the timers that the next zone can omit. Such a timer only restarts
+    /// itself, and its remaining time is still arbitrary.
     ///
     /// Timers that were just set, or that `zone` tracks, are not even tested. They may be unable to
     /// fire here, so the test could explore unreachable states.

@@ -15,7 +15,7 @@ struct Bucket([Fingerprint; WAYS]);
 
 pub struct Memo {
     buckets: Vec<Bucket>,
-    /// The total number of insertions. `recent` counts only those of the current search.
+    /// The total number of insertions. `recent` counts only those of the search from one state.
     inserted: usize,
     pub recent: usize,
 }

@@ -25,8 +25,8 @@ const HULLS_PER_NODE: usize = 16;
 /// An expanded node: `(discrete state id, clock zone id, index of the parent node)`.
 type Expanded = (u32, u32, Option<usize>);
 
-/// Caches, for each discrete state, the clock zones in which the goal is known to stay true, and
-/// those in which it may not.
+/// Caches, for each discrete state, the clock zones from which no run has to wait for the goal, and
+/// those from which some run does.
 #[derive(Default)]
 pub struct Reachability {
     settled: Vec<SmallVec<[u32; 4]>>,

@@ -39,8 +39,9 @@ impl Watch {
         Self { status, ..self }
     }
 
-    /// Omits the property's index once its goal has been false, because no step can change that
-    /// status. Different properties can then share cached states.
+    /// Packs `self` into one integer. Omits the index of an eventually-always property once its
+    /// goal has been false, because no step can change that status. Different properties can then
+    /// share cached states.
     pub fn pack(self) -> Id {
         let property = self.property as u8 * u8::from(self.status != Status::Left);
         Id::from_le_bytes([property, self.status as u8, self.is_ordered.into(), 0])

@@ -84,8 +84,8 @@ impl Zone {
     }
 
     /// Advances the present to position `now`, and builds the zone for a new list of timers. For
-    /// each timer, `kept` gives its old position (`Ok`), or its remaining time if it is new
-    /// (`Err`).
+    /// each timer, `kept` gives its old position (`Ok`), or its remaining time (`Err`) if it is
+    /// restarted or new to the zone.
     fn moved(
         &self,
         now: usize,
@@ -125,7 +125,8 @@ pub struct Firing {
     pub timer_list: u32,
     /// The timers that the step starts or restarts, as the id of an interned list.
     pub set: u32,
-    /// A mask of the timers that the zone omits, because they only restart themselves.
+    /// A mask of the pending timers that the zone omits. Such a timer only restarts itself, and its
+    /// remaining time is still arbitrary.
     pub free: u64,
     /// Whether the measurement of worst-case latency restarts at this step.
     pub restarts: bool,
