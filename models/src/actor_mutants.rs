@@ -6,8 +6,8 @@ use quorate_checker::entry::{ActorMutant, MutantSummary};
 pub(crate) enum Exception {
     /// The mutant with this name needs a buffered disk.
     Buffered(&'static str),
-    /// Checks `mutant` in a different `instance`. The usual one may be too large, or may detect the
-    /// bug only through a reduction that `ActorModel` lacks.
+    /// Checks `mutant` in a different `instance`. The usual one may be unbounded or too large, or
+    /// may detect the bug only by checking that obsolete messages have no effect.
     Moved {
         mutant: &'static str,
         instance: &'static str,

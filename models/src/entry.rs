@@ -65,7 +65,8 @@ pub(crate) const ACCURATE: &str = "--timers accurate";
 /// Returns the two sets of flags that `--liveness` tries, in order. Both select partial synchrony,
 /// and include the model's `own` flags.
 ///
-/// The first set also shrinks the state space, by limiting each unbounded link to one message.
+/// The first set also shrinks the state space, by replacing unbounded links with FIFO links that
+/// hold one message.
 pub(crate) fn liveness_choices(
     environment: &Environment,
     symmetry: bool,

@@ -36,8 +36,8 @@ const PROVED: &[&str] = &[
     raft::local_rules::MARKS_COMMITTED,
 ];
 
-/// Mutants whose usual property is not in `PROVED`, but which also violate a proved property. Each
-/// entry is (mutant, instance, flags, proved property).
+/// Overrides how some mutants are checked, mostly because the proofs do not cover their usual
+/// property. Each entry is (mutant, instance, flags, proved property).
 const ALSO: &[(&str, &str, &str, &str)] = &[
     (
         "counts-earlier-promises",

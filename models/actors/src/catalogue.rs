@@ -64,7 +64,7 @@ pub struct SampledLine {
     pub size: &'static str,
     /// The time within which [`Self::PERCENT`] of the runs must reach the goal.
     pub within: Duration,
-    /// The negative control: a mutant that misses this deadline.
+    /// A mutant that misses this deadline. The property that it violates is the one to measure.
     pub mutant: MutantSummary,
     /// How runs begin, such as after a failover. An empty list selects every applicable way.
     from: Vec<Beginning>,

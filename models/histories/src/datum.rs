@@ -263,8 +263,8 @@ impl Data {
         }
     }
 
-    /// Returns a fresh id for a duplicate of `element` in a read of a set. No operation adds this
-    /// id to the set, so the checker reports the read as a violation.
+    /// Returns the id that stands for any duplicate of `element` in a read of a set. No operation
+    /// adds this id to the set, so the checker reports the read as a violation.
     pub(crate) fn repetition(&mut self, element: DatumId) -> DatumId {
         *self.repetitions.entry(element).or_insert_with(|| {
             let id = DatumId::try_from(self.all.len()).expect("fewer values than operations");

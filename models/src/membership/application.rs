@@ -24,8 +24,8 @@ use crate::system::{
     Action, Application, Envelope, Environment, Event, Knowledge, Process, Timers,
 };
 
-/// The search discards obsolete messages by two rules. Rule 0 covers late responses, and this rule
-/// covers requests that will always be rejected.
+/// The search discards obsolete messages by two rules. Rule 0 covers late responses. This rule
+/// covers requests that will always be rejected, once their sender is in the model's highest term.
 const REJECTED: usize = 1;
 
 const CLIENT: ClientId = ClientId([0; 16]);

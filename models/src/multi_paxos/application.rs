@@ -185,8 +185,8 @@ impl Application<Paxos> for Clients {
         usize::from(self.parameters.forgets_spent) * (REQUESTS + 1)
     }
 
-    /// Whether no reply to `message` can affect its sender any more. A rejection matters until the
-    /// sender has promised the model's highest ballot.
+    /// Whether the sender's state allows `rule` to discard a message. A request must be kept until
+    /// its sender has promised the model's highest ballot, because a rejection could affect it.
     fn is_past_for_sender(
         &self,
         rule: usize,

@@ -25,8 +25,8 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// The keep-alive that the receiver sees while a large `message` is still arriving. Small messages
-/// have none.
+/// The keep-alive that the receiver sees while `message` is still arriving, or `None` if such a
+/// message can never be large.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }

@@ -61,8 +61,8 @@ pub(crate) struct Parameters {
     /// Do not send a snapshot to a server that already has the same votes
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub snapshot_spans: bool,
-    /// Persist the commit index after this many newly chosen slots; with 0, persist it only with a
-    /// promise
+    /// Persist the commit index after this many newly chosen slots; with 0, persist it only when
+    /// the protocol requires it
     #[arg(long, value_name = "COUNT")]
     pub unmarked_max: u64,
     /// Send heartbeats (with --settles: also before stabilisation)

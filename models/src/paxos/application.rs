@@ -65,7 +65,7 @@ impl View {
 }
 
 impl Clients {
-    /// The value that `proposer` proposes. Proposers with higher ballots get lower values. This
+    /// The value that `proposer` proposes. Within a round, a higher ballot gets a lower value. This
     /// exposes the bug of adopting the highest value instead of the latest vote.
     pub fn value(&self, proposer: ProcessId) -> Value {
         u8::try_from(self.proposers - proposer.0).expect("few proposers")

@@ -241,7 +241,7 @@ fn a_candidate_gives_way<P: AnyRaft>(before: &Process<P>, now: &Process<P>) -> b
     })
 }
 
-/// Whether the two servers are a leader and its follower, and their logs satisfy `holds`.
+/// Whether one server leads the other's term, and their logs satisfy `holds` (the leader's first).
 fn of_a_follower<P: AnyRaft>(
     one: &Process<P>,
     other: &Process<P>,

@@ -10,7 +10,7 @@ use super::Refinement;
 use crate::framework::Framework;
 use crate::system::{Application, Environment, Settling, System, settle};
 
-/// The first set of flags that `--liveness` tries.
+/// The flag that `--liveness` prefers, in models that support it.
 pub(crate) const SETTLES: &str = "--settles true";
 
 /// The command-line flag `--settles`.

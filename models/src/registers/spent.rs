@@ -20,8 +20,8 @@ pub const RULES: usize = 2;
 
 /// Whether the sender's state allows `rule` to discard `message` as obsolete.
 ///
-/// The receiver may answer `message` by sending the chosen value. The callback
-/// `is_answered_in_vain` tests whether the sender would ignore that answer.
+/// The receiver may answer `message` by sending the chosen value. For soundness, the callback
+/// `is_answered_in_vain` may return true only if the sender would ignore that answer.
 pub fn is_past_for_sender<'a, P: AnyRegisters>(
     rule: usize,
     message: &Message<Key, Value>,

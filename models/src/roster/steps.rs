@@ -129,8 +129,7 @@ impl Cluster {
     }
 
     /// Whether `node` has lost its disk and restarts without asking to rejoin. The other initial
-    /// members normally prevent this, so it requires `--forced` or a cluster that began with one
-    /// node.
+    /// members normally prevent this, so it requires `--forced` unless `node` was the only one.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)

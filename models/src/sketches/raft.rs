@@ -373,8 +373,8 @@ pub type Model = System<Nodes, Clients>;
 type ModelState = SystemState<Nodes, Clients>;
 
 properties! {
-    /// Some server can always be elected. Real Raft ensures this by granting a new vote in each
-    /// term (§5.2).
+    /// Without a leader, some server can still grant a vote. Real Raft ensures this by allowing a
+    /// new vote in each term (§5.2).
     pub CAN_ELECT = "if no server leads, some server can still get a vote of another",
         title "If there is no leader, a candidate can still get a vote";
 }

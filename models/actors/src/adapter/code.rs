@@ -11,8 +11,8 @@ pub type Stepped<P> = (<P as Protocol>::State, Timers<P>);
 
 /// Changes the state or the input before a step.
 pub type Tamper<P> = fn(&mut <P as Protocol>::State, &mut Input<P>);
-/// A hook that changes a step's timers. It receives the state before the step, and the normal range
-/// of each timer's duration.
+/// A hook that changes a step's timers. It receives the state before the step, and each timer's
+/// normal range of durations in the state after the step.
 pub type Retime<P> = fn(&<P as Protocol>::State, &Input<P>, &mut Timers<P>, &Ranges<'_, P>);
 pub type Ranges<'a, P> = dyn Fn(&<P as Protocol>::Timer) -> Durations + 'a;
 

@@ -80,7 +80,7 @@ pub(super) fn build<S: Initial + Workloads + 'static>(
             specification = specification.inferred(&paired.operations);
         }
         None => {}
-        // The history has only one object, so the whole map is that object's initial value.
+        // The history has no keys, so the whole map is the initial value of its only object.
         Some(_) if !has_keys => specification = new(given, &mut data)?,
         Some(_) if is_a_value => {
             specification = new(given, &mut data)?;

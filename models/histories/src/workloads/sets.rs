@@ -46,8 +46,8 @@ impl Workloads for Set<DatumId> {
         // The invocation time of each successful read.
         let mut reads: Vec<Moment> = Vec::new();
         // Whether an element is lost if the last successful read omits it. If the same process
-        // later tried to read again, the element may only have been delayed. `set-full` ignores
-        // that case.
+        // later tried to read again, the element may only have been delayed. `set-full` counts it
+        // as lost even then.
         let mut is_last_read_conclusive = false;
         for (at, call) in operations.iter().enumerate() {
             match (&call.request, &call.response) {
