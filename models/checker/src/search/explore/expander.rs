@@ -50,8 +50,8 @@ impl<W> Frontier<W> {
     /// Takes the newest chunk of worker `own`, or else the oldest chunk of another worker.
     fn take(&self, own: usize) -> Option<Chunk<W>> {
         let mine = self.of(own).pop_back();
-        let mut helpers = (0..self.0.len()).filter(|&worker| worker != own);
-        mine.or_else(|| helpers.find_map(|worker| self.of(worker).pop_front()))
+        let mut others = (0..self.0.len()).filter(|&worker| worker != own);
+        mine.or_else(|| others.find_map(|worker| self.of(worker).pop_front()))
     }
 }
 

@@ -527,7 +527,7 @@ impl Exchanges {
     ) -> Vec<TimedEvent> {
         const KNOWN: &str = "the search has reached this end";
         let was_replaying = std::mem::replace(&mut self.is_replaying, true);
-        let first_states = (0..causes.len().max(1)).find_map(|at| {
+        let first = (0..causes.len().max(1)).find_map(|at| {
             let mut rest = causes.to_vec();
             let cause = (at < rest.len()).then(|| rest.remove(at));
             let own = self
@@ -541,7 +541,7 @@ impl Exchanges {
                 });
             Some((cause, between?, rest))
         });
-        let (mut next, between, rest) = first_states.expect(KNOWN);
+        let (mut next, between, rest) = first.expect(KNOWN);
         let (mut encoded, mut path) = (from.to_vec(), Vec::from_iter(next.map(|it| (Some(0), it))));
         loop {
             next.map(|event| self.step(context.configurations, &mut encoded, event));
