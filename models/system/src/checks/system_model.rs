@@ -324,8 +324,8 @@ impl SystemModel {
             check.properties.push(symmetry.claim);
         }
         if let Some((_, mut verdict)) = obsolete {
-            // Omit the link to the Explorer. This counterexample delivers obsolete messages, which
-            // the Explorer discards.
+            // Omit the link to the Explorer. This counterexample needs obsolete messages in flight,
+            // and the Explorer keeps those only for mutants.
             verdict.address = None;
             check.properties.push(verdict);
         }

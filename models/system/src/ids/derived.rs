@@ -17,7 +17,7 @@ pub enum Derived {
     PushedOut,
     /// Every set of messages that the outbox may lose if its sender crashes.
     CrashLosses,
-    /// The outbox, decoded from ids to messages.
+    /// The index of the outbox's decoded copy, which holds messages instead of their ids.
     Typed,
     /// The application's state after a request is submitted.
     Submitted,

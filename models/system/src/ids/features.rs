@@ -53,8 +53,8 @@ pub fn are_exercised_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // This search skips some ways to stabilise, so it cannot rule out a run of a model that
-    // stabilises.
+    // This search skips some ways to stabilise. If the model stabilises, finding no run is
+    // therefore inconclusive.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

@@ -239,8 +239,9 @@ pub struct Scratch {
     /// If set, the predicates that decide whether a timer may fire cannot read the network. The
     /// subsumption search sets this, because it stores most messages outside the state.
     hides_network: bool,
-    /// Whether the application ignores outputs until its post-stabilisation client starts. This
-    /// saves states, and is allowed only if no liveness goal reads the application's state.
+    /// Whether the application ignores outputs between stabilisation and the start of the
+    /// post-stabilisation client. This saves states, and is allowed only if no liveness goal or
+    /// retry depends on the application's state.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,

@@ -388,8 +388,9 @@ impl<'a> ObsoleteCheck<'a> {
         })
     }
 
-    /// Checks that the reply to an obsolete message is itself obsolete, whatever the state of the
-    /// reply's receiver. `part` is the state of the process that replies.
+    /// Checks that the reply to an obsolete message is itself obsolete, in every state of the
+    /// reply's receiver. If that is the original sender, only its states that match `rule` count.
+    /// `part` is the state of the process that replies.
     fn is_reply_obsolete(
         &mut self,
         (number, rule): (usize, usize),

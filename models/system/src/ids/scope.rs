@@ -11,16 +11,17 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Weak};
 
-/// The parts of a state that a predicate reads. The search evaluates the predicate only when it
-/// meets a new value of those parts.
+/// The parts of a state that a predicate reads. The search may skip the predicate if it has already
+/// met the same value of those parts. With the `Each` variants, one process, pair or message must
+/// suffice for an example or a counterexample.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Reads {
     /// The whole state. The predicate's results are not cached.
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// The running processes, and the client that starts after faults end. Only liveness goals use
-    /// this variant.
+    /// The running processes, and the progress of the post-stabilisation client. The searches
+    /// assume that only eventually-always goals use this variant.
     Running,
     View,
     EachProcess,

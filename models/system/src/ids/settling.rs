@@ -20,8 +20,8 @@ use super::tables::{PartialSynchrony, Tables};
 use super::{Action, Id, IdEvent, IdSystem, Input, Scratch, ViewUpdate, link};
 
 impl Tables {
-    /// True if a partially synchronous system has stabilised or exceeded its crash limits. From
-    /// then on, the only safety checks are the invariants on running processes.
+    /// True if a partially synchronous system has stabilised or exceeded its crash limits. Safety
+    /// is then not checked, except for the invariants on running processes after stabilisation.
     pub fn has_left_bounds(&self, counters: Counters, down: usize) -> bool {
         let environment = &self.environment;
         self.settles.is_some()
@@ -45,7 +45,8 @@ impl Tables {
 }
 
 impl IdSystem<'_> {
-    /// True if the system is partially synchronous and has stabilised.
+    /// True if the system uses `settle` and has stabilised. Always false for the other kind of
+    /// partial synchrony, `Environment::stabilises`.
     #[inline]
     pub fn has_settled(&self, state: &[Id]) -> bool {
         self.tables.settles.is_some() && Counters::read(state).stable

@@ -249,8 +249,8 @@ impl IdSystem<'_> {
         sent.map(|message| self.send(in_flight, *message)).collect()
     }
 
-    /// Applies `action` to the network and the fault counters. Returns the input for a process, if
-    /// any, which the caller must apply.
+    /// Applies `action` to the network, the counters and the application, but to no process.
+    /// Returns the input for a process, if any, which the caller must apply.
     #[inline]
     pub(super) fn apply_to_environment(
         &self,
@@ -337,8 +337,8 @@ impl IdSystem<'_> {
             && outboxes.any(|outbox| self.outbox(*outbox).is_overfull)
     }
 
-    /// Drops the oldest messages of overfull links, if the environment says so. Discard obsolete
-    /// messages first, so that they do not displace useful ones.
+    /// Drops the oldest messages of overfull links, if the environment says so. The caller must
+    /// discard obsolete messages first, so that they do not displace useful ones.
     #[inline(always)]
     fn push_out(&self, state: &mut [Id], actor: Option<ProcessId>, scratch: &mut Scratch) {
         let (tables, link_max) = (self.tables, self.tables.environment.link_max);

@@ -121,8 +121,8 @@ impl IdSystem<'_> {
         is_asked
     }
 
-    /// Visits the running timers of each process that can accept input. Until the system
-    /// stabilises, skips the timers that the model's bounds disable.
+    /// Visits the running timers of each process that can accept input. Skips the timers that
+    /// `Application::permits` rejects, unless the system uses `settle` and has stabilised.
     #[inline]
     fn armed(&self, state: &[Id], mut visit: impl FnMut(SetTimer)) {
         let is_unbounded = self.has_settled(state);

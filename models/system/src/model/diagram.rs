@@ -456,7 +456,7 @@ impl<'a> Story<'a> {
     }
 
     /// Ends a message's arrow. If the message was sent several times, this is normally the oldest
-    /// unfinished arrow. After a crash, or on a duplicating network, it is the newest.
+    /// unfinished arrow. If the step is a crash, or the network duplicates, it is the newest.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;

@@ -68,7 +68,7 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the state properties that declare what they read. Parts that equal those of
+    /// Evaluates the state properties that this search can decide. Parts that equal those of
     /// `parent` are skipped, so `parent` must already have been evaluated with the same messages.
     pub fn scoped_state(
         &mut self,
@@ -110,7 +110,8 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the state properties that do not declare what they read.
+    /// Evaluates the state properties that expect an example or a counterexample, but do not
+    /// declare what they read.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -133,7 +134,8 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on a step from `tuple` to `next`, two states without messages.
+    /// Evaluates the step properties on a step from `tuple` to `next`. Both hold only the messages
+    /// that the application records.
     #[inline]
     pub fn step(
         &mut self,

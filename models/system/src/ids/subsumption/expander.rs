@@ -50,8 +50,8 @@ pub struct Steps<'a> {
     message_cache: MessageCache<'a>,
     evidence: Evidence<'a>,
     progress: Cache<u32>,
-    /// Caches the permutation that makes a state canonical, and the hash of the result. Messages
-    /// are ignored, so a state is cached only if its other parts determine the permutation.
+    /// Caches the permutation that makes a tuple canonical, and the hash of the result. A tuple is
+    /// cached only if there is exactly one such permutation.
     orbits: Cache<(usize, Key)>,
     buffers: Vec<(Split, Vec<Action>)>,
     image: Vec<Id>,
@@ -185,7 +185,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Visits the successors of a state, except for the steps that only send messages.
+    /// Visits the successors of a state that have a different tuple. The caller must already have
+    /// taken the steps that only add messages.
     pub fn successors(
         &mut self,
         system: &IdSystem<'_>,
@@ -279,8 +280,8 @@ impl<'a> Steps<'a> {
         self.buffers.push((next, actions));
     }
 
-    /// Applies `action` and evaluates the step properties. Returns whether the action does more
-    /// than send messages. Only then does `next` hold a valid successor.
+    /// Applies `action` and evaluates the step properties. Returns whether the tuple changed. Only
+    /// then does `next` hold a valid successor.
     #[inline]
     fn step(
         &mut self,

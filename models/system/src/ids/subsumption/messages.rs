@@ -45,7 +45,8 @@ pub enum Delivery {
 #[derive(Clone, Copy, Default)]
 struct Cell {
     delivery: Option<Delivery>,
-    /// Whether the receiver's state allows the message to be discarded as obsolete.
+    /// Whether the receiver's state matches some rule for obsolete messages. The sender and the
+    /// application must also match before the message is discarded.
     is_past: Option<bool>,
 }
 

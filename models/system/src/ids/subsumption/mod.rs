@@ -178,8 +178,8 @@ pub fn search<'a>(
     Ok(search.result)
 }
 
-/// Whether the search should stop after a result for this property. `is_witness` is true for an
-/// example or a counterexample, and false for an inconclusive result.
+/// Whether an exact search should stop after a result for this property. `is_witness` is true for
+/// an example or a counterexample, and false for an inconclusive result.
 fn ends_search(settings: &Settings<'_>, outline: &Outline, is_witness: bool) -> bool {
     settings.options.stop_at == Some(outline.name)
         || is_witness && Growth::ends_search(settings, outline.name)

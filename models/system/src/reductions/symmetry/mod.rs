@@ -27,7 +27,8 @@ use crate::processes::other_words::hold_back_of;
 
 mod differences;
 
-/// The total number of permuted states on which properties are compared, to check their symmetry.
+/// Properties are compared on whole orbits up to this many states in total. After that, they are
+/// compared on only two states of each orbit.
 const IMAGES_MAX: usize = 8192;
 
 /// A protocol whose data can be [permuted](Permute).

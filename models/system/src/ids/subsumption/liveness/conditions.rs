@@ -87,8 +87,9 @@ pub fn endless_step(system: &IdSystem<'_>, kept: &Antichains) -> Option<Action> 
     })
 }
 
-/// Checks whether the trigger of a leads-to property can become false before the goal is reached.
-/// Covers all steps up to the first timeout after stabilisation.
+/// Records whether each leads-to goal is ever triggered but unmet, and whether its trigger can then
+/// become false before the goal is reached. Covers all steps before the first timeout or request
+/// after stabilisation.
 pub fn obligations(goals: &Goals<'_>, kept: &Antichains) -> Seen {
     let (system, mut seen) = (&goals.subject.system(), Seen::default());
     let (tables, mut cache) = (system.tables, Cache::default());

@@ -41,7 +41,8 @@ pub type Limit<'a> = &'a dyn Fn(usize) -> Option<quorate_checker::End>;
 type Context<'a> = (&'a IdSystem<'a>, Limit<'a>);
 
 /// A quiescent state, and the liveness goals that some path to it misses. A path misses an
-/// eventually-always goal if the goal is ever false, and any other goal if it is never true.
+/// eventually-always goal if the goal is ever false. It misses any other goal if that goal is
+/// triggered but false throughout.
 pub type End = (State, Mask);
 
 #[derive(Clone, Copy)]

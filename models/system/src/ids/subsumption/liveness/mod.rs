@@ -329,8 +329,8 @@ impl<'a> Liveness<'a> {
     pub fn conclude(&mut self, kept: &Antichains, endless: Option<String>) -> Result<(), Declined> {
         self.collect();
         let goals = &self.goals;
-        // The search stops early only once every liveness property is decided. If one is still
-        // open, the invariants have therefore been checked in every state.
+        // The search skips the remaining states once every liveness property has a result. If one
+        // is still open, it skipped none, so the check of the invariants is complete.
         if self.findings.iter().any(Option::is_none) {
             self.evaluated = Invariants::new(goals.subject, goals.checked).open().into();
         }

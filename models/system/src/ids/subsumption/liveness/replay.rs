@@ -30,7 +30,8 @@ pub struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// Builds a short run to `target`, the result of stabilising the stored state `number`.
+    /// Builds a short run to `target`, a state just after stabilisation. `target` derives from the
+    /// stored state `number`, possibly after a permutation and further crashes.
     pub fn to_start(
         goals: &'a Goals<'a>,
         kept: &Antichains,
