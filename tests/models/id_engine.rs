@@ -214,6 +214,35 @@ fn a_scoped_property_has_the_counterexample_of_the_same_property_without_a_scope
 }
 
 #[test]
+fn a_scoped_predicate_keeps_its_meaning_in_another_kind_of_condition() {
+    let model = small_raft().model;
+    let is_old = |it: &Process<MutatedRaft>| term(it) != 1;
+    let conditions: [(_, Condition<Raft>); _] = [
+        ("running", scoped::running_eventually_always(|_| false)),
+        ("any process", scoped::processes(Any, is_old)),
+        ("all processes", scoped::processes(All, |it| term(it) == 1)),
+        ("any message", scoped::messages(Any, |_, _, _| true)),
+        ("any step", scoped::process_steps(Any, |_, _| true)),
+        ("all steps", scoped::process_steps(All, |_, _| false)),
+    ];
+    let differing = conditions.into_iter().filter_map(|(name, condition)| {
+        let moved = match condition {
+            Condition::Always(holds) => Condition::Sometimes(holds),
+            Condition::Sometimes(it) | Condition::EventuallyAlways(it) => Condition::Always(it),
+            Condition::EveryStep(holds) => Condition::SomeStep(holds),
+            Condition::SomeStep(holds) => Condition::EveryStep(holds),
+            _ => unreachable!("`scoped` builds no other kind"),
+        };
+        let (property, options) = ([Property::holds(name, moved)], Options::default());
+        let typed = quorate_checker::explore(&model, &property, &[], &options);
+        assert!(typed.verdicts[0].witness.is_some(), "{name}");
+        let found = explore(&model, &property, &[], &options);
+        (found.verdicts[0].answer != typed.verdicts[0].answer).then_some(name)
+    });
+    assert_eq!(Vec::from_iter(differing), [""; 0]);
+}
+
+#[test]
 fn a_scoped_property_is_evaluated_for_few_states_and_a_wrapper_of_it_for_all() {
     let calls = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&calls);

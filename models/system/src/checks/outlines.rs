@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use quorate_checker::{Condition, OnCase, OnState, OnStep, Property};
 
 use crate::ids::model::{Kind, Outline};
-use crate::ids::scope::{Reply, Scope, address, ask};
+use crate::ids::scope::{Purpose, Reply, Scope, address, ask};
 use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
@@ -28,18 +28,24 @@ pub(super) fn outlines<M: OfSystem>(
     let mut outlines = Vec::new();
     for property in properties {
         let name = property.name;
+        let purpose = match property.condition {
+            Condition::Always(_) | Condition::EveryStep(_) => Some(Purpose::Invariant),
+            Condition::Sometimes(_) | Condition::SomeStep(_) => Some(Purpose::Reachability),
+            Condition::EventuallyAlways(_) => Some(Purpose::EventuallyAlways),
+            _ => None,
+        };
         let on_state = |holds: &OnState<M>| {
             let call = || state.as_ref().is_some_and(|state| holds(model, state));
-            scope(name, address(holds), &call)
+            scope(name, purpose, address(holds), &call)
         };
         let on_case = |holds: &OnCase<M>, cases: usize| {
             let call = || cases > 0 && state.as_ref().is_some_and(|state| holds(model, state, 0));
-            scope(name, address(holds), &call)
+            scope(name, purpose, address(holds), &call)
         };
         let on_step = |holds: &OnStep<M>| {
             let call =
                 || (step.as_ref()).is_some_and(|step| holds(model, &step.0, &step.1, &step.2));
-            scope(name, address(holds), &call)
+            scope(name, purpose, address(holds), &call)
         };
         let (kind, goal, trigger) = match &property.condition {
             Condition::Always(holds) => (Kind::Always, on_state(holds), None),
@@ -86,11 +92,16 @@ fn first_step<'a>(
     catch_unwind(AssertUnwindSafe(|| initial.iter().find_map(from))).ok()?
 }
 
-fn scope(property: &'static str, function: usize, call: &dyn Fn() -> bool) -> Scope {
+fn scope(
+    property: &'static str,
+    purpose: Option<Purpose>,
+    function: usize,
+    call: &dyn Fn() -> bool,
+) -> Scope {
     static NOTED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     let is_first = || (NOTED.lock().unwrap_or_else(PoisonError::into_inner)).insert(property);
-    match catch_unwind(AssertUnwindSafe(|| ask(function, call))) {
-        Ok(Reply::Scoped(scope)) => return scope,
+    match catch_unwind(AssertUnwindSafe(|| ask(function, call).used_for(purpose))) {
+        Ok(Reply::Scoped(scope, _)) => return scope,
         Ok(Reply::Wrapper) if is_first() => eprintln!(
             "note: '{property}' wraps a scoped condition and loses its scope, so it is evaluated on \
              every state. Pass the whole predicate to a function of `scoped`."

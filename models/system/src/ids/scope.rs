@@ -20,8 +20,8 @@ pub enum Reads {
     Everything,
     /// The whole state except the messages in flight.
     AllButNetwork,
-    /// The running processes, and the progress of the post-stabilisation client. The searches
-    /// assume that only eventually-always goals use this variant.
+    /// The running processes, and the progress of the post-stabilisation client. Only for
+    /// eventually-always goals.
     Running,
     View,
     EachProcess,
@@ -42,6 +42,10 @@ pub enum Reads {
 }
 
 impl Reads {
+    pub fn only_for(self, purpose: Purpose) -> Reply {
+        Reply::Scoped(Scope::of(self), Some(purpose))
+    }
+
     /// True if the predicate reads only one process, or one pair of processes, at a time.
     pub fn is_of_processes(&self) -> bool {
         matches!(self, Self::EachProcess | Self::EachPair)
@@ -67,6 +71,14 @@ impl Scope {
     }
 }
 
+/// The kinds of property for which a predicate can be built.
+#[derive(Clone, Copy, Eq, PartialEq)]
+pub enum Purpose {
+    Invariant,
+    Reachability,
+    EventuallyAlways,
+}
+
 /// The reply of a predicate to [`ask`].
 #[derive(Clone, Default)]
 pub enum Reply {
@@ -74,7 +86,20 @@ pub enum Reply {
     Opaque,
     /// The predicate does not declare what it reads, but calls a predicate that does.
     Wrapper,
-    Scoped(Scope),
+    /// The scope, and the kind of property for which it is valid. `None` means every kind.
+    Scoped(Scope, Option<Purpose>),
+}
+
+impl Reply {
+    /// Drops the scope if the predicate was built for another kind of property. For example, a
+    /// single process can show that "some process leads" is reachable, but cannot refute it as an
+    /// invariant.
+    pub fn used_for(self, purpose: Option<Purpose>) -> Self {
+        match self {
+            Self::Scoped(_, built @ Some(_)) if built != purpose => Self::Opaque,
+            other => other,
+        }
+    }
 }
 
 thread_local! {
@@ -128,6 +153,6 @@ pub(crate) use scoped;
 
 impl From<Reads> for Reply {
     fn from(reads: Reads) -> Self {
-        Self::Scoped(Scope::of(reads))
+        Self::Scoped(Scope::of(reads), None)
     }
 }

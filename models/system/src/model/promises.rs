@@ -14,7 +14,7 @@ use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Condition, OnStep, Property};
 
 use super::{Application, System, SystemState};
-use crate::ids::scope::{Reads, scoped};
+use crate::ids::scope::{Purpose, Reads, scoped};
 use crate::ids::tables::Tables;
 use crate::ids::{Id, Input};
 pub use crate::processes::process::ProtocolStep;
@@ -109,7 +109,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
              state: &SystemState<P, A>,
              action: &Action<P>,
              _next: &SystemState<P, A>| system.keeps_promise(at, state, *action),
-            Reads::Promise.into()
+            Reads::Promise.only_for(Purpose::Invariant)
         );
         Property::holds(name, Condition::EveryStep(is_kept))
     }

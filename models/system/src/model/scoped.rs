@@ -10,6 +10,7 @@
 //!
 //! This module builds ordinary [`Condition`]s, which every other checker accepts too. A closure
 //! that wraps a scoped predicate loses the scope: it runs on every state, and a note is printed.
+//! A predicate also loses its scope if it is moved into another kind of `Condition`.
 
 use std::sync::OnceLock;
 
@@ -20,7 +21,7 @@ use stateright::Model;
 
 use super::{Application, System, SystemState};
 use crate::ids::interned::Interned;
-use crate::ids::scope::{Reads, Reply, Scope, address, ask, scoped};
+use crate::ids::scope::{Purpose, Reads, Reply, Scope, address, ask, scoped};
 use crate::processes::{Action, Envelope, Process};
 
 /// Whether a predicate must hold everywhere (an invariant) or at least once (reachability).
@@ -34,6 +35,15 @@ pub enum Quantifier {
 }
 
 pub use Quantifier::{All, Any};
+
+impl Quantifier {
+    fn purpose(self) -> Purpose {
+        match self {
+            All => Purpose::Invariant,
+            Any => Purpose::Reachability,
+        }
+    }
+}
 
 /// A predicate that can be shared among threads.
 macro_rules! predicate {
@@ -52,7 +62,7 @@ pub(crate) fn of_states<P: Protocol + 'static, A: Application<P> + 'static>(
     let holds: OnState<System<P, A>> = scoped!(
         |system: &System<P, A>, state: &SystemState<P, A>| has_witness(system, state, wanted)
             == wanted,
-        reads.clone().into()
+        reads.clone().only_for(quantifier.purpose())
     );
     match quantifier {
         All => Condition::Always(holds),
@@ -184,7 +194,7 @@ pub fn process_steps<P: Protocol + 'static, A: Application<P> + 'static>(
             let mut changed = state.changed(next);
             changed.any(|(before, after)| holds(before, after) == wanted) == wanted
         },
-        Reads::ProcessStep.into()
+        Reads::ProcessStep.only_for(quantifier.purpose())
     );
     match quantifier {
         All => Condition::EveryStep(holds),
@@ -203,7 +213,7 @@ pub fn running_eventually_always<P: Protocol + 'static, A: Application<P> + 'sta
             let all = state.processes().map(|(_, process)| process);
             holds(&all.filter(|it| it.is_up()).collect::<Vec<_>>())
         },
-        Reads::Running.into()
+        Reads::Running.only_for(Purpose::EventuallyAlways)
     ))
 }
 
@@ -232,11 +242,11 @@ pub fn without_network<P: Protocol + 'static, A: Application<P> + 'static>(
         };
         scoped!(
             |system: &System<P, A>, state: &SystemState<P, A>| match own(&holds, system, state) {
-                Reply::Scoped(_) => holds(system, state),
+                Reply::Scoped(..) => holds(system, state),
                 _ => holds(system, &state.without_network()),
             },
             match own(&holds, system, state) {
-                scoped @ Reply::Scoped(_) => scoped,
+                scoped @ Reply::Scoped(..) => scoped,
                 _ => Reads::AllButNetwork.into(),
             }
         )
@@ -320,12 +330,9 @@ pub fn on_classes<P: Protocol + 'static, A: Application<P> + 'static>(
     map_functions(property, on_state, on_case, on_step)
 }
 
-fn of_canonical(reply: Reply) -> Reply {
-    match reply {
-        Reply::Scoped(scope) if scope != Scope::UNKNOWN => Reply::Scoped(Scope {
-            of_canonical: true,
-            ..scope
-        }),
-        other => other,
+fn of_canonical(mut reply: Reply) -> Reply {
+    if let Reply::Scoped(scope, _) = &mut reply {
+        scope.of_canonical = *scope != Scope::UNKNOWN;
     }
+    reply
 }

@@ -11,7 +11,7 @@ use stateright::Model;
 use super::scoped::map_functions;
 use super::{Application, NewWork, System, SystemState};
 use crate::environment::{Disk, Environment, NetworkKind, Timers};
-use crate::ids::scope::{Reads, Reply, address, ask, scoped};
+use crate::ids::scope::{Purpose, Reads, Reply, address, ask, scoped};
 use crate::ids::tables::PartialSynchrony;
 use crate::processes::Action;
 
@@ -145,7 +145,7 @@ pub fn settle<P: Protocol + 'static, A: Application<P> + 'static>(
         let last = work.last();
         let is_served = Condition::EventuallyAlways(scoped!(
             |_system: &System<P, A>, state: &SystemState<P, A>| state.view.memo().3 == last,
-            Reads::Running.into()
+            Reads::Running.only_for(Purpose::EventuallyAlways)
         ));
         (checked.properties).push(Property::holds(work.property, is_served));
         checked.fairness.push(Fairness {
@@ -225,8 +225,8 @@ fn within_bounds<P: Protocol + 'static, A: Application<P> + 'static>(
                         .first()
                         .is_some_and(|it| holds(system, it))
                 };
-                let reply = ask(address(holds), &call);
-                matches!(reply, Reply::Scoped(scope) if scope.reads.is_of_processes())
+                let reply = ask(address(holds), &call).used_for(Some(Purpose::Invariant));
+                matches!(reply, Reply::Scoped(scope, _) if scope.reads.is_of_processes())
             })
         };
         scoped!(

@@ -16,7 +16,7 @@ use quorate_checker::{Condition, Fairness, Property};
 use crate::ids::interned::{Interned, Memo, content_hash};
 use crate::ids::renumbering::{Form, NumberCallbacks, Renumberer};
 pub use crate::ids::renumbering::{Number, Renaming};
-use crate::ids::scope::{Reads, address, scoped};
+use crate::ids::scope::{Purpose, Reads, address, scoped};
 use crate::ids::state::{Counters, parts_mut};
 use crate::ids::{Id, Part};
 pub use crate::model::numbering::{Faults, Numbering, Numbers};
@@ -67,7 +67,7 @@ pub fn same_steps<P: Protocol + 'static, A: Application<P> + 'static>(
             |classes: &Quotient<System<P, A>>, class: &Representative<SystemState<P, A>>| holds(
                 classes, class
             ),
-            reads.clone().into()
+            reads.clone().only_for(Purpose::Invariant)
         ));
     }
     property
