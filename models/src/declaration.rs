@@ -1,7 +1,8 @@
 //! Defines [`Declaration`], which each model implements in its `entry.rs`.
 //!
 //! The command line sees all of a model's parameters. The library API omits the newer ones, to stay
-//! backward compatible. Each has its own implementation of [`Family`].
+//! backward compatible. A model can therefore have two implementations of [`Family`]: one for the
+//! command line, and one for the library API.
 
 use std::marker::PhantomData;
 
@@ -28,7 +29,8 @@ pub(crate) type All<D> = Extended<<D as Declaration>::Parameters, <D as Declarat
 /// A model, or an error if the requested mutant is incompatible with the parameters.
 pub(crate) type Built = Result<Box<dyn AnyModel>, UsageError>;
 
-/// Concatenates the faults that all models share and the calling model's `features.txt`.
+/// Builds a model's `FEATURES` text from two files. `environment.txt` declares the faults that all
+/// models share, and the model's own `features.txt` declares the rest.
 macro_rules! features {
     () => {
         concat!(
@@ -54,12 +56,13 @@ pub(crate) trait Declaration: Sized + Sync + 'static {
     const COMBINATIONS: &'static str = "";
     const TOURS: &'static str = "";
     const SWARM: &'static str = "";
-    /// Versions of `COMBINATIONS` and `SWARM` for the library API. They may use only the flags in
-    /// `Parameters`.
+    /// The library API uses the next two constants in place of `COMBINATIONS` and `SWARM`. That API
+    /// lacks the `Added` parameters, so these texts may use only the flags in `Parameters`.
     const RELEASED_COMBINATIONS: &'static str = Self::COMBINATIONS;
     const RELEASED_SWARM: &'static str = Self::SWARM;
-    /// The mutants that need a buffered disk or a different instance when they are checked with
-    /// `--framework actor-model`. `None` if the model does not support that framework.
+    /// By default, `--framework actor-model` checks each mutant in its usual instance, with disk
+    /// writes that are durable at once. This constant lists the mutants that need other settings.
+    /// It is `None` if the model does not support that framework.
     const IN_ACTOR_MODEL: Option<&'static [Exception]> = None;
 
     fn validate(parameters: &All<Self>) -> Result<(), String>;

@@ -1,4 +1,7 @@
-//! Checks that each step follows the rules by which pre-candidates break ties.
+//! Checks how Raft breaks a tie when two servers request pre-votes at the same time.
+//!
+//! If tie-breaking is on, the server with the less up-to-date log defers to its rival. If the logs
+//! are equally up to date, the server with the higher id defers.
 
 use std::cmp::Reverse;
 

@@ -128,8 +128,10 @@ impl Cluster {
         }
     }
 
-    /// Whether `node` has lost its disk and restarts without asking to rejoin. The other initial
-    /// members normally prevent this, so it requires `--forced` unless `node` was the only one.
+    /// Whether `node` has lost its disk and restarts without asking to rejoin.
+    ///
+    /// The cluster's other initial members normally prevent such a restart. The model therefore
+    /// allows it only with `--forced`, or if `node` was the only initial member.
     fn starts_unasked(&self, world: &World, node: ProcessId) -> bool {
         let is_sole_founder = self.parameters.nodes == 1 && node.0 == 0;
         world.faults.wiped == Some(node) && (is_sole_founder || self.parameters.forced)
@@ -259,8 +261,11 @@ impl Cluster {
         self.send(world, node, sent.unwrap_or_default());
     }
 
-    /// Starts an election at `candidate`. First expires the minimum election timeout
-    /// (`Timer::Heartbeat`) of every follower that has lost its leader, so that it can vote.
+    /// Starts an election at `candidate`.
+    ///
+    /// A follower refuses to vote until the minimum election timeout has passed since it heard from
+    /// its leader. Followers measure that timeout with `Timer::Heartbeat`. This function therefore
+    /// first fires that timer at every follower that has lost its leader.
     fn campaign(&self, world: &mut World, candidate: ProcessId) {
         for node in ids() {
             let has_leader = |it: &Process| !it.leads() && it.raft.leader(node).is_some();
@@ -341,8 +346,8 @@ impl Cluster {
 
     /// Applies all deterministic consequences of a step.
     fn settle(&self, world: &mut World) {
-        // Repeat until no node changes. If Raft refuses a membership update, nothing changes, and
-        // the update is proposed again after the next step.
+        // Repeat until no node changes. A membership update that Raft refuses changes no node, so
+        // it cannot keep this loop running. It is proposed again after the model's next step.
         loop {
             self.note_roster(world);
             self.reconnect(world);

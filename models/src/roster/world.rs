@@ -45,13 +45,15 @@ pub(super) struct World {
     pub(super) hosts: [Interned<Host>; IDS],
     /// The open connections. Each key is the dialling node followed by the listening node.
     pub(super) connections: BTreeMap<(ProcessId, ProcessId), Interned<Connection>>,
-    /// The last committed roster, with the new addresses if the cluster is being relocated.
+    /// The last committed list of members and their addresses. If an operator has moved the cluster
+    /// to new addresses that are not yet committed (`relocation`), the list has those new
+    /// addresses.
     pub(super) roster: Interned<Roster>,
     pub(super) relocation: Option<Arc<Relocation>>,
     /// For each operator, the number of its changes that have received a response.
     pub(super) responses: Vec<usize>,
     pub(super) has_accepted: bool,
-    /// Whether an operator was told of a new address before a majority had stored it.
+    /// Whether an operator's address change was acknowledged before a majority had stored it.
     pub(super) has_reported_early: bool,
     /// The number of membership changes accepted during setup (`--before`).
     pub(super) prepared: usize,
@@ -128,7 +130,8 @@ impl World {
         ids().filter(knows).collect()
     }
 
-    /// The identity of the disk that `node` would create in this state. It changes after a wipe.
+    /// The id that `node` would give its disk if it initialised the disk now. A node whose disk was
+    /// wiped uses a different id the second time.
     pub(super) fn new_disk(&self, node: ProcessId) -> Incarnation {
         disk(node, self.faults.wiped == Some(node))
     }

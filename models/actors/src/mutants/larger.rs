@@ -42,7 +42,8 @@ pub fn raft() -> Vec<Mutant<Raft, dyn raft::Rules>> {
             "a leader commits an entry of an earlier term by counting its replicas",
         )
         .at(sizes::FOUR_TERMS),
-        // `votes` is a set. To count a duplicate, attribute it to a server that has not voted.
+        // This mutant counts a duplicated vote twice. `votes` is a set and would ignore the
+        // duplicate, so the mutant changes the vote's sender to a server that is not in the set.
         Code::<Raft, _>::tampering(|server, input| {
             if let Input::Receive {
                 from,

@@ -51,7 +51,8 @@ mod tests {
 
     #[test]
     fn results_are_reported_in_order_until_the_report_breaks() {
-        // Item 0 cannot end before item 2 has begun, so item 1 ends first.
+        // Make the items finish out of order. One of the two threads blocks in item 0 until the
+        // other thread has finished item 1 and started item 2.
         let barrier = Barrier::new(2);
         let work = |index| {
             if [0, 2].contains(&index) {

@@ -57,7 +57,8 @@ pub fn of_run(plan: &Plan<'_>, reports: &[Report]) -> String {
     format!("{}{next}", line(reports))
 }
 
-/// Whether this instance accepts `--liveness`. The last test is slow, because it builds the model.
+/// Whether this instance accepts `--liveness`. Calls `for_liveness` last, because that call builds
+/// the model and is slow.
 fn can_add_liveness(planned: &Planned<'_>) -> bool {
     let (entry, instance, flags) = (planned.entry, &planned.instance, &planned.flags);
     !entry.liveness_assumptions(instance, flags).is_empty()

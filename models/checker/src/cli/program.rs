@@ -1,5 +1,5 @@
-//! A command line for a single model, which needs no [`Family`](crate::entry::Family)
-//! implementation.
+//! A command line for a single model. The model does not have to implement
+//! [`Family`](crate::entry::Family).
 //!
 //! This module is public for `quorate-system`, and may change in any release.
 

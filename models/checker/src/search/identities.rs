@@ -18,8 +18,10 @@ const MEMORY_DIVISOR: usize = 4;
 /// If more states than this share one hash, `Hash` probably omits a field.
 const SHARING_MAX: usize = 256;
 
-/// When the search compares states with `==` in addition to hashing them. Once it has begun to
-/// compare, it continues to the end if it sees a hash collision or the model is an `ActorModel`.
+/// Selects how long the search compares states with `==` before it trusts their hashes alone.
+///
+/// `FirstStates` and `WhileMemoryLasts` keep comparing until the search ends in two cases: a hash
+/// collision is found, or the model is an `ActorModel`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Comparison {
     Never,
@@ -27,7 +29,8 @@ pub enum Comparison {
     WhileMemoryLasts,
 }
 
-/// Assigns fingerprints to states, and uses `==` to separate states whose hashes collide.
+/// Assigns fingerprints to states. A fingerprint is normally the state's hash. If `==` shows that
+/// two states with the same hash differ, they get different fingerprints.
 pub struct Identities<S> {
     states: Distinct<S>,
     bits: FingerprintBits,

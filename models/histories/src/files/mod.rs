@@ -75,8 +75,10 @@ impl fmt::Display for FileError {
     }
 }
 
-/// Parses the events of a file. A `broadcast` operation becomes an `add`. A `drain` operation is an
-/// error, because [`Event`] cannot represent it. Use [`read`](crate::read) for such files.
+/// Parses the events of a file. A `broadcast` operation is returned as an `add` to a set.
+///
+/// A `drain` operation, which empties a queue, causes an error, because one [`Event`] cannot
+/// represent several dequeues. Use [`read`](crate::read) for a file that contains a `drain`.
 ///
 /// # Errors
 ///
@@ -108,8 +110,8 @@ pub(crate) struct Description {
     pub format: String,
     /// Whether the parser has seen any event, even one from Jepsen's nemesis (fault injector).
     pub has_events: bool,
-    /// Set if a Jepsen `history.txt` or log lacks its final newline. Holds the line number of the
-    /// last event, which may be truncated.
+    /// The line number of the last event, if the file lacks its final newline. That event may be
+    /// truncated. Set only for Jepsen's line-based formats: `history.txt` and the log.
     pub unterminated_line: Option<u32>,
 }
 

@@ -1,4 +1,5 @@
-//! Log-based register mutants. Each names the property that it violates, and the instance to check.
+//! Deliberate bugs (mutants) in the log-based register protocol. Each mutant names the property
+//! that it violates, and the model instance that reveals the violation.
 
 use quorate::raft::Durable;
 use quorate::replication::log_based::{Rules, Timer};

@@ -66,7 +66,6 @@ impl<V: Copy + Default> Cache<V> {
         (known == key).then_some(value)
     }
 
-    /// Returns the cached value of `key`. On a miss, calls `compute` and caches the result.
     #[inline]
     pub fn recall(&mut self, key: Key, compute: impl FnOnce() -> V) -> V {
         self.get(key).unwrap_or_else(|| {

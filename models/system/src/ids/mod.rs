@@ -8,7 +8,8 @@
 //! Ids depend on thread timing. Fingerprints, canonical forms and the order of actions are
 //! therefore computed from values and content hashes, never from ids.
 //!
-//! The assertions about each protocol step (`crate::promises`) run only on a cache miss.
+//! A model may attach assertions to the protocol's steps (`crate::promises`). These assertions run
+//! only on a cache miss, because a cache hit does not run the protocol.
 //!
 //! The tables are freed with their `System`, but interned values are never freed. A search's memory
 //! limit therefore counts only the memory added during that search.
@@ -51,8 +52,7 @@ use record_cache::RecordCache;
 use renumbering::NumberCache;
 use tables::Tables;
 
-/// Identifies an interned value within one system: a process state, outbox, application state,
-/// message, timer, request or list.
+/// Identifies an interned value, such as a process state or a message, within one system.
 pub type Id = u32;
 
 /// The id of a message, with its sender and receiver.
@@ -63,8 +63,11 @@ pub struct Message {
     pub to: ProcessId,
 }
 
-/// A [`crate::Action`] with ids in place of typed values. Both enums list their variants in the
-/// same order, because random walks depend on that order.
+/// A [`crate::Action`] with ids in place of typed values.
+///
+/// Keep the variants of both enums in the same order. A random walk derives each variant's
+/// probability from the seed and the variant's position, so a different order gives a different
+/// walk.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Action {
     Deliver(Message),
@@ -139,11 +142,11 @@ pub enum RuleOperand {
     View,
 }
 
-/// The compact form of one or more [`crate::Event`]s, for reports.
+/// Records what happened during an action. A report expands each record into [`crate::Event`]s.
 #[derive(Debug)]
 pub enum IdEvent {
-    /// A step of a process: its prior state, its input, and whether the network accepted each
-    /// message that it sent.
+    /// A process took a step. The fields are the process's previous state, the input, and one flag
+    /// per sent message. A flag is true if the network accepted that message.
     Step(Id, Input, Vec<bool>),
     PushedOut(Id),
     Partitioned(u16),
@@ -161,7 +164,8 @@ pub trait Callbacks {
     /// Applies `update` to the application's state.
     fn view_after(&self, view: Id, update: ViewUpdate) -> Id;
 
-    /// Calls [`crate::Application::exercises`] with a process's states before and after a step.
+    /// Whether a process uses the named protocol feature when it steps from state `before` to state
+    /// `after`.
     fn exercises(&self, feature: &str, before: Id, after: Id) -> bool;
 
     /// Compares two messages by their contents, not by their ids.
@@ -182,26 +186,35 @@ pub trait Callbacks {
     /// Adds the enabled requests of the [client that starts after stabilisation](crate::NewWork).
     fn new_requests(&self, state: &[Id], actions: &mut Vec<Action>);
 
-    /// Copies the application's state, and sets the progress of its post-stabilisation client.
+    /// A liveness check may add a client that starts after stabilisation. The application's state
+    /// records how far that client has got through its requests. Returns a copy of the application
+    /// state `view` with that position set to `stage`.
     fn view_at(&self, view: Id, stage: u8) -> Id;
 
     /// See [`crate::Application::is_recorded`].
     fn is_recorded(&self, message: Id) -> bool;
 
-    /// Calls [`crate::Application::merge_key`], which limits the states that a search may merge.
+    /// Calls [`crate::Application::merge_key`]. An over-approximating search merges two states only
+    /// if their messages have the same set of keys.
     fn merge_key(&self, message: Id) -> Option<u64>;
 
-    /// Estimates how far `part` has advanced. States with less progress are expanded first.
+    /// Estimates how late in a run `part` occurs, by default from the size of its data. States with
+    /// lower estimates are expanded first.
     fn progress(&self, part: Part) -> u32;
 
-    /// Evaluates the application's rules for obsolete messages on several states (`parts`) of the
-    /// sender, receiver or application. Writes a bit mask of the matching rules for each state.
+    /// The application has numbered rules that declare a message obsolete. Each rule has three
+    /// conditions: on the sender's state, the receiver's state and the application's state.
+    /// `operand` selects one of the three.
+    ///
+    /// Sets bit `r` of `rules[i]` if that condition of rule `r` holds for `message` in the state
+    /// `parts[i]`.
     fn past(&self, message: Id, operand: RuleOperand, parts: &[Id], rules: &mut [u64]);
 
-    /// Returns copies of `sent` whose ballots or terms differ, to test the obsolete-message rules.
+    /// If the model renumbers ballots or terms, returns every possible renumbering of the messages
+    /// in `sent`. The check that obsolete messages have no effect must cover these versions too.
     fn with_other_numbers(&self, sent: &[Id]) -> Vec<Id>;
 
-    /// Hashes the volatile state of a running process, ignoring its disk and its pending records.
+    /// Hashes the in-memory state of a running process, without its disk or its unflushed writes.
     fn state_hash(&self, process: Id) -> u128;
 
     /// Tests whether delivering `messages` to `process` has any effect other than replies.
@@ -237,20 +250,23 @@ pub struct Scratch {
     /// The event log, if steps are recorded.
     pub id_events: Option<Vec<IdEvent>>,
     /// If set, the predicates that decide whether a timer may fire cannot read the network. The
-    /// subsumption search sets this, because it stores most messages outside the state.
+    /// search in the `subsumption` module stores most messages outside the state, so the predicates
+    /// would see an incomplete network there.
     hides_network: bool,
-    /// Whether the application ignores outputs between stabilisation and the start of the
-    /// post-stabilisation client. This saves states, and is allowed only if no liveness goal or
-    /// retry depends on the application's state.
+    /// A liveness check may add a client that starts some time after stabilisation. If this flag is
+    /// set, the processes' outputs do not update the application's state until that client starts.
+    ///
+    /// This reduces the number of states. It is sound only if no liveness goal and no retry of a
+    /// request depends on the application's state.
     keeps_view: bool,
     /// After stabilisation, a message to a crashed process is dropped unless this is set.
     holds_messages: bool,
-    /// Whether to disable the rule that processes take turns to start elections.
+    /// While timers are accurate, processes normally take turns to start elections. If this flag is
+    /// set, a process need not wait for its turn.
     ignores_turns: bool,
 }
 
 impl Scratch {
-    /// Scratch space that records events in `id_events`.
     pub fn recording() -> Self {
         Self {
             id_events: Some(Vec::new()),
@@ -258,7 +274,6 @@ impl Scratch {
         }
     }
 
-    /// Scratch space with `hides_network` set, for the subsumption search.
     pub fn hiding_network() -> Self {
         Self {
             hides_network: true,

@@ -188,15 +188,20 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.tables.counts_crashes = false;
     }
 
-    /// Declares that no leads-to property is triggered before stabilisation. An earlier trigger is
-    /// reported as a panic. The declaration saves memory if all liveness properties are leads-to
-    /// properties, because the search then stores only post-stabilisation transitions.
+    /// Declares that, in every property "P leads to Q", P is false until the system stabilises. If
+    /// P holds earlier, the search reports a panic.
+    ///
+    /// The declaration saves memory if all liveness properties have this form, because the search
+    /// then stores only the transitions after stabilisation.
     pub fn liveness_begins_at_stabilisation(&mut self) {
         self.tables.triggers_are_stable = true;
     }
 
-    /// Until the system stabilises, an election timer fires only if `allows` returns `true`. Use
-    /// this to keep a bounded model from using up its ballots or terms before stabilisation.
+    /// Limits elections before the system stabilises, that is, before faults stop and timers become
+    /// accurate. Until then, an election timer fires only if `allows` returns `true`.
+    ///
+    /// Use this if the model bounds its ballots or terms, so that early elections cannot use them
+    /// all up.
     pub fn bound_unstable_campaigns(
         &mut self,
         allows: impl Fn(ProcessId, &P::State) -> bool + Send + Sync + 'static,
@@ -275,7 +280,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
             .is_cut(self.environment().one_way, from, to)
     }
 
-    /// True if each running process's disk, once flushed, would match `Protocol::durable`.
+    /// Whether each running process has written everything that it needs for recovery. After its
+    /// pending writes are flushed, its disk must equal the value that `Protocol::durable` computes
+    /// from its in-memory state.
     pub fn recovery_reads_back(&self, state: &SystemState<P, A>) -> bool {
         let mut processes = state.processes.iter();
         processes.all(|process| self.tables.process(self.id_of_process(*process)).reads_back)
@@ -286,7 +293,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().is_held_up(&self.ids_of(state))
     }
 
-    /// Whether `Timers::Accurate` applies in `state`. Always true after stabilisation.
+    /// Whether false timeouts are ruled out in `state`. This is the case if the environment uses
+    /// `Timers::Accurate`, or if the system has stabilised.
     pub fn has_accurate_timers(&self, state: &SystemState<P, A>) -> bool {
         self.on_ids().has_accurate_timers(state.stable)
     }
@@ -296,7 +304,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.on_ids().withholds_campaign(&self.ids_of(state))
     }
 
-    /// The next state and the events, or `None` if the action changes nothing or is blocked.
+    /// Applies `action` to `state`. Returns the next state and the events of that step, such as the
+    /// sending of a message. Returns `None` if the action changes nothing or is blocked.
     pub fn explain(&self, state: &SystemState<P, A>, action: &Action<P>) -> Option<Step<P, A>> {
         let (next, events) = self.explain_ids(&self.ids_of(state), self.id_of_action(*action))?;
         Some((self.typed(&next), events))

@@ -14,8 +14,11 @@ use crate::processes::Process;
 /// values. Use only one `Numbering` with each system.
 ///
 /// The search caches renamings, so a renaming may depend only on the set of numbers in the state
-/// and on [`Faults`]. If a renaming needs more data about a process, encode that data as an extra
-/// `Number` with an unused tag.
+/// and on [`Faults`].
+///
+/// A `Number` is a pair `(value, tag)`, and the model chooses what the tags mean. If a renaming
+/// needs more data about a process, let `in_process` return that data as an extra `Number`, with a
+/// tag that no ballot or term uses.
 pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// The ballots or terms in `process`.
     fn in_process(&self, system: &System<P, A>, process: &Process<P>) -> BTreeSet<Number>;
@@ -29,11 +32,13 @@ pub trait Numbering<P: Protocol + 'static, A: Application<P> + 'static>: Sync {
     /// Applies a renaming to a message.
     fn renamed_message(&self, message: &P::Message, renaming: &Renaming) -> P::Message;
 
-    /// The renaming that makes a state canonical, given the state's sorted ballots or terms.
+    /// Maps a state's ballots or terms to their canonical values. `numbers` lists those ballots or
+    /// terms in ascending order.
     fn canonical(&self, numbers: &[Number], faults: Faults) -> Renaming;
 
-    /// A renaming that turns a canonical state into a different but equivalent one.
-    /// [`same_steps`](crate::renumbering::same_steps) checks that their transitions match.
+    /// Maps the ballots or terms of a canonical state to other values that give an equivalent
+    /// state. [`same_steps`](crate::renumbering::same_steps) uses this to check that the two states
+    /// have matching transitions.
     fn raised(&self, numbers: &[Number]) -> Renaming;
 }
 

@@ -22,8 +22,8 @@ pub struct Script<P: Protocol> {
 
 /// The requests and outputs of a run so far. Crashes do not erase them.
 ///
-/// Their order is not recorded, and neither is the repetition of an output. This keeps the state
-/// space small.
+/// To keep the state space small, this struct does not record the order of requests and outputs, or
+/// how often an output was emitted.
 #[derive_where(Clone, Debug, Default, Eq, Hash, PartialEq)]
 #[non_exhaustive]
 pub struct Observed<P: Protocol> {

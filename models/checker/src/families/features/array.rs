@@ -1,5 +1,9 @@
-//! Reads and writes the covering array: the generated instances that together cover a model's
-//! feature combinations (*cells*). The file also lists the combinations that no instance covers.
+//! Reads and writes the file that lists a model's generated instances.
+//!
+//! A model has optional features, such as pre-vote, and faults, such as crashes. Each instance
+//! enables some of them. Together, the instances form a covering array: they aim to exercise every
+//! pair of features under every fault. The file also lists the combinations that no instance
+//! covers.
 
 use std::fmt::Write;
 
@@ -13,7 +17,8 @@ const HEADER: &str = "\
 const LARGER: &str = "needs a larger size";
 const APART: &str = "cannot occur together";
 const NOT_FOUND: &str = "the search gave up";
-/// An old label that does not say whether the search was exhaustive. It is read as `NOT_FOUND`.
+/// Older files use this label for both `APART` and `NOT_FOUND`. The parser assumes `NOT_FOUND`,
+/// which is the weaker statement.
 const APART_OR_NOT_FOUND: &str = "never together";
 const TOO_LARGE: &str = "left to --deep";
 
@@ -32,12 +37,12 @@ pub struct Array {
     /// The combinations that need larger bounds before one run can use all their features. Each
     /// entry records the smallest bounds that suffice.
     pub larger: Vec<Combination>,
-    /// The combinations whose features never occur together in one run. The search was exhaustive
-    /// at each model size that the generator tried.
+    /// The combinations whose features never occur together in one run. An exhaustive search found
+    /// no such run at any of the model sizes that were tried.
     pub apart: Vec<Combination>,
     /// The undecided combinations: the search gave up before it found a run with all the features.
     pub not_found: Vec<Combination>,
-    /// The combinations that should be checked by default, but exceed the state limit.
+    /// The feature combinations that have too many states to be checked by default.
     pub too_large: Vec<Combination>,
 }
 
@@ -91,8 +96,10 @@ impl Array {
         self.apart.iter().any(|cell| combination.extends(*cell))
     }
 
-    /// Gives `combination` the largest bounds that any subset of its features needs. Returns `None`
-    /// if some subset was never seen together in one run.
+    /// Chooses the model size for `combination`. Some features occur together only in a larger
+    /// model, so this picks the largest size that any subset of the features needs.
+    ///
+    /// Returns `None` if an earlier search failed to find a run that uses one of those subsets.
     pub fn sized(&self, mut combination: Combination) -> Option<Combination> {
         if (self.apart.iter().chain(&self.not_found)).any(|cell| combination.extends(*cell)) {
             return None;

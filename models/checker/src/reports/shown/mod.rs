@@ -1,7 +1,7 @@
 //! How the Explorer shows a model's states, actions and runs.
 //!
-//! Implement [`Shows`] for a custom view. All its methods have defaults. [`AsTree`] uses them to
-//! show each state of any model as a tree.
+//! Implement [`Shows`] for a custom view. All its methods have defaults. [`AsTree`] is a ready-made
+//! view that works for any model, and shows each state as a tree.
 
 use std::fmt::{self, Debug, Display};
 
@@ -17,8 +17,8 @@ pub use scene::{InFlight, Intervention, Link, Scene};
 
 /// Shows states, actions and runs of a model.
 pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
-    /// The panels of a state, such as its processes and the network. Their order must be the same
-    /// in every state.
+    /// Splits a state into panels for display, such as one for each process and one for the
+    /// network. The panels must have the same order in every state.
     fn state(&self, _model: &M, state: &M::State) -> Vec<Panel> {
         vec![Panel::new("state").with(Fact::new("", Value::of(state)))]
     }
@@ -37,12 +37,14 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// The network and the timers in a state, for the picture of the cluster.
+    /// The Explorer can draw the cluster. Returns the messages in flight, the blocked links and the
+    /// timers to draw for a state.
     fn scene(&self, _model: &M, _state: &M::State) -> Option<Scene> {
         None
     }
 
-    /// The effect of an action on the Explorer's picture of the cluster, such as a message loss.
+    /// Describes what an action does to the network or to a process, such as losing a message. The
+    /// Explorer uses this in its drawing of the cluster.
     fn intervention(&self, _model: &M, _action: &M::Action) -> Option<Intervention> {
         None
     }
@@ -53,8 +55,9 @@ pub trait Shows<M: Model<State: Debug, Action: Debug>>: Send + Sync + 'static {
         false
     }
 
-    /// If the state has reached a bound of the model, returns a sentence that names the bound. The
-    /// Explorer shows it in *free play*, a mode that lifts most bounds.
+    /// If the state has reached a bound of the model, returns a sentence for the user, such as "The
+    /// clients have no new operation left." The Explorer's *free play* mode lifts most bounds, and
+    /// shows this sentence when a run reaches one that remains.
     fn limit(&self, _model: &M, _state: &M::State) -> Option<&'static str> {
         None
     }
@@ -229,7 +232,8 @@ pub enum Value {
 }
 
 impl Value {
-    /// Parses the `Debug` output of `value`. Splits plain text into lines at semicolons or commas.
+    /// Parses the `Debug` output of `value`. If that output is plain text rather than a struct or a
+    /// collection, it is split into lines at semicolons or commas.
     pub fn of(value: &(impl Debug + ?Sized)) -> Self {
         Self::of_tree(Tree::of(value))
     }

@@ -14,8 +14,8 @@ use crate::search::stepper::{Fingerprint, Stepper, Successor, Successors};
 use crate::search::visited::{Level, Number, Visitor};
 
 /// The number of states to expand before looking up their successors in the visited table. The
-/// delay gives prefetching time to work. Other threads must wait for the end of the batch before
-/// they can grow the table.
+/// delay gives prefetching time to work. Keep the number small, because a thread that needs to grow
+/// the table must wait for the other threads to finish their batches.
 const BATCH: usize = 8;
 
 /// Expands a model's states level by level, and owns the frontier.
@@ -27,8 +27,8 @@ pub(super) struct Expander<'a, M: Model, S: Stepper<M>> {
     next: Frontier<S::Word>,
 }
 
-/// A batch of states that await expansion: their concatenated encodings, and their provisional ids
-/// in the visited table.
+/// A batch of states that await expansion. `words` holds their encodings, one after another.
+/// `numbers` holds the temporary ids that the visited table gave them on insertion.
 struct Chunk<W> {
     words: Vec<W>,
     numbers: Vec<Number>,
@@ -201,8 +201,9 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
             self.successors.list.clear();
             let mut visitor = search.visited.visitor();
             for (at, &number) in numbers.iter().enumerate().skip(first).take(BATCH) {
-                // If the model panics in several states, only the lowest-numbered one (`caught_at`)
-                // is reported. States with higher numbers can therefore be skipped.
+                // `caught_at` is the lowest number of any state in which the model has panicked.
+                // The search reports only that state's panic, so it skips states with higher
+                // numbers.
                 if number <= search.caught_at.load(Ordering::Relaxed) {
                     let begin = self.successors.list.len();
                     let is_complete = self.generate(state(at), number);
@@ -228,7 +229,7 @@ impl<M: Model<State: Hash>, S: Stepper<M>> Worker<'_, M, S> {
     }
 
     /// Generates the successors of `state`, and records which liveness predicates hold in `state`.
-    /// `search.planes` lists those predicates. Returns `false` if the model panicked.
+    /// Returns `false` if the model panicked.
     fn generate(&mut self, state: &[S::Word], number: Number) -> bool {
         let search = self.search;
         self.successors.begun = 0;

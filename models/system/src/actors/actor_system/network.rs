@@ -30,7 +30,7 @@ pub fn in_flight<M: Data>(network: &Network<Sent<M>>) -> Vec<Sent<M>> {
     copies
 }
 
-/// Removes the newest copy of `lost`, because its sender has crashed.
+/// Removes the message `lost`. If several copies are in flight, removes only the newest.
 pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
     let envelope = addressed(lost);
     match network {
@@ -49,7 +49,10 @@ pub fn lose<M: Data>(network: &mut Network<Sent<M>>, lost: Sent<M>) {
 }
 
 /// Enforces the environment's limits on duplicates and on link capacity, and removes the messages
-/// for which `is_forgotten` is true. Returns false if a full link blocks the step.
+/// for which `is_forgotten` is true.
+///
+/// Returns false if a link is over capacity and the environment makes senders wait for space. The
+/// caller must then discard the step that produced `network`.
 pub fn bound<M: Data>(
     network: &mut Network<Sent<M>>,
     environment: &Environment,
@@ -59,7 +62,8 @@ pub fn bound<M: Data>(
     let mut fits = true;
     match network {
         Network::UnorderedDuplicating(set, last_delivered) => {
-            // No actor can observe the last delivery, and keeping it would multiply the states.
+            // Stateright stores the last delivered message in the network. No actor can read that
+            // field, so clear it to reduce the number of distinct states.
             *last_delivered = None;
             set.retain(|envelope| !is_forgotten(envelope.msg));
         }

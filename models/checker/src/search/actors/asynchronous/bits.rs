@@ -47,7 +47,8 @@ pub fn is_subset(one: &[u32], other: &[u32]) -> bool {
     one.len() <= other.len() && extra.fold(0, |all, word| all | word) == 0
 }
 
-/// A set folded into 128 bits. If A is a subset of B, then A's summary is a subset of B's.
+/// The bitwise OR of all 128-bit blocks of a set. It rules out subsets quickly: A can be a subset
+/// of B only if A's summary is a subset of B's summary.
 pub type Summary = [u32; 4];
 
 #[inline]

@@ -19,7 +19,8 @@ pub struct Steps {
     histories: HashMap<(Id, StepId), Id>,
     pub forgets_obsolete: bool,
     pub obsolete: ObsoleteMessages,
-    /// The first delivery or random choice that a state bound or `within_boundary` disabled.
+    /// The first delivery or random choice that was disabled because its result would exceed the
+    /// model's bounds.
     pub disabled: Option<Event>,
 }
 
@@ -37,7 +38,8 @@ impl Steps {
         }
     }
 
-    /// Records that a state bound or `within_boundary` disabled a step.
+    /// Records that the step `event` was disabled because its result would exceed the model's
+    /// bounds.
     pub fn note_removed(&mut self, mark: Mark, event: Event) {
         self.cache.note(mark, event);
         if matches!(event.1, Input::Deliver(_) | Input::Choose(_)) {
@@ -53,7 +55,8 @@ impl Steps {
         let outcome = self.cache.step(from, input);
         match &outcome {
             Some(it) if !it.is_within_bound => return self.note_removed(Mark::Disabled, event),
-            // Do not mark the step as taken yet, because it may leave the model's boundary.
+            // Unlike the next arm, this arm does not record `Mark::Taken`. The step changes the
+            // actor, so `within_boundary` may still reject the resulting system state.
             Some(it) if it.local != from => self.obsolete.note_step(from, event, it.local),
             _ if matches!(input, Input::Timeout(_)) => self.cache.note(Mark::Taken, event),
             _ => {}
