@@ -11,7 +11,8 @@ use quorate_models::refinement::RefinementCommand;
 use quorate_models::replication::atlas::AtlasCommand;
 use quorate_models::replication::cap::CapCommand;
 
-/// The command that the user typed. Cargo sets `CARGO_PKG_NAME` for the programs that it runs.
+/// The command that the user typed. Cargo sets `CARGO_PKG_NAME` for the programs that it runs, so
+/// that variable shows whether the user started this program through Cargo.
 fn name() -> &'static str {
     match std::env::var_os("CARGO_PKG_NAME") {
         Some(package) if package == env!("CARGO_PKG_NAME") => "cargo models",

@@ -25,7 +25,7 @@ pub enum SolverError {
     /// The program could not be run.
     #[error("cannot run {0} ({1}): install it with tools/install, or put it on the PATH")]
     Missing(&'static str, io::Error),
-    /// The solver timed out, answered `unknown`, or failed. The text is its output.
+    /// The solver timed out, answered `unknown`, or failed. Holds the solver's name and output.
     #[error("{0} gave no verdict: {1}")]
     Undecided(&'static str, String),
 }

@@ -27,7 +27,7 @@ pub struct Clients {
     pub requests: RequestOrder,
 }
 
-/// Records which processes have produced each output about one transaction.
+/// What the processes have reported to the application about one transaction.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq, Permute)]
 pub struct Told {
     /// Whether the transaction has begun.
@@ -73,9 +73,9 @@ impl Clients {
         }
     }
 
-    /// Lists the requests that `process` may receive in any order, including invalid ones. Each has
-    /// a maximum number of repetitions, or `None` for no limit. All transaction ids use the
-    /// coordinator's first epoch.
+    /// Lists every request that the application may send to `process` under `RequestOrder::Any`,
+    /// including invalid requests. The number beside a request limits how often it is sent, and
+    /// `None` means no limit. All transaction ids use the coordinator's first epoch.
     pub fn any_order(&self, process: ProcessId) -> Vec<(Request, Option<u8>)> {
         let transaction = |number| TransactionId { epoch: 1, number };
         let transactions = (1..=u64::from(self.transactions)).map(transaction);
@@ -122,7 +122,8 @@ where
     where
         P: 'static,
     {
-        // Downcasting is needed because the public trait bounds leave messages and timers generic.
+        // The message and timer types of `P` are generic here. To inspect them, this function and
+        // `prepared_transaction` downcast them to the types of two-phase or three-phase commit.
         let prepared = steps::received(action).and_then(|message| prepared_transaction(message));
         let prepares = |number| prepared == Some(TransactionId { epoch: 1, number });
         match predicate {

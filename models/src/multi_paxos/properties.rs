@@ -115,8 +115,9 @@ pub(super) fn safety(parameters: &Parameters) -> Vec<Property<Model>> {
             steps(Any, overwrites),
         ),
         (
-            // With `--snapshot-spans`, a candidate fetches a snapshot only in a cluster of three or
-            // more. In a cluster of two, both servers already have every chosen value.
+            // With `--snapshot-spans`, no snapshot is sent to a server that already has the same
+            // votes. In a cluster of two, both servers vote for every chosen value. So with that
+            // flag, a candidate fetches a snapshot only in a cluster of three or more.
             has_rivals
                 && servers > 1 + u16::from(parameters.snapshot_spans)
                 && parameters.snapshots > 0,
@@ -218,8 +219,9 @@ fn grows(before: &Server, now: &Server) -> bool {
         && commits.is_none_or(|(before, now)| now.commit >= before.commit)
 }
 
-/// Checks that rewriting a server's disk preserves its contents. A real node's store rewrites the
-/// disk from `Durable::records`, or from `State::durable_with` when it adds a snapshot.
+/// A real node sometimes replaces all the records on its disk. It gets the new contents from
+/// `Durable::records`, or from `State::durable_with` if it is adding a snapshot. This function
+/// checks that both methods preserve the server's durable state.
 fn survives_rewriting(server: &Server) -> bool {
     let mut rewritten = Durable::default();
     (server.durable.records().iter()).for_each(|record| rewritten.apply(record));
@@ -233,9 +235,10 @@ fn survives_rewriting(server: &Server) -> bool {
         })
 }
 
-/// Returns the leader, if a majority is connected to it and follows it. Returns `None` if an
-/// election may already be under way: a running server has promised a higher ballot, or a pre-vote
-/// or a request for one is in flight that could help a rival.
+/// Returns the leader, if a majority is connected to it and follows it.
+///
+/// Returns `None` if an election may already be under way. There are two signs of an election: a
+/// running server has promised a higher ballot, or a pre-vote message in flight could help a rival.
 fn steady_leader(model: &Model, state: &ModelState) -> Option<ProcessId> {
     let leaders = state.live().filter(|(id, it)| it.leader(*id) == Some(*id));
     let (leader, own) = leaders.max_by_key(|(_, it)| it.promised)?;

@@ -5,7 +5,8 @@ use std::sync::OnceLock;
 
 use itertools::Itertools;
 
-/// Declares a constant with the name of each property, and the list `TITLES` for [`Titles`].
+/// For each property, declares a string constant that holds the property's name. Also declares
+/// `TITLES`, a list of these properties to pass to [`Titles`].
 ///
 /// A name must never change, because programs use it to identify the property. Reports show the
 /// `title`, which defaults to the capitalised name. The `reason` is for expected violations: it
@@ -55,8 +56,9 @@ impl Title {
 /// The display text of one model's properties and fairness assumptions.
 pub(crate) struct Titles {
     lists: &'static [&'static [Title]],
-    /// Explanations of expected violations, keyed by the name of a property or of a model. A
-    /// property's entry overrides `lists`. A model's entry is the default for its properties.
+    /// Pairs `(name, reason)` that explain expected violations. If `name` is a property, `reason`
+    /// replaces the reason that `lists` gives for that property. If `name` is a model, `reason`
+    /// applies to all its properties that have no reason of their own.
     reasons: &'static [(&'static str, &'static str)],
     texts: OnceLock<(String, String)>,
 }

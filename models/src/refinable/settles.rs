@@ -1,5 +1,6 @@
-//! Defines `--settles`, which checks liveness under partial synchrony. Every reachable state is a
-//! possible point of stabilisation. States are grouped if they differ only in their messages.
+//! Defines `--settles`, which checks liveness under partial synchrony. The network may become
+//! synchronous in any reachable state, so the check must start from all of them. To save work, it
+//! groups the states that differ only in their messages.
 
 use clap::{ArgAction, Args};
 use quorate::protocol::Protocol;
@@ -18,16 +19,17 @@ pub(crate) const SETTLES: &str = "--settles true";
 pub(crate) struct Settles {
     /// Check liveness on an unreliable network that eventually becomes synchronous
     ///
-    /// After stabilisation there are no faults or duplicates, all timers run and are accurate, and no
-    /// bound applies. A tolerated minority may stay down forever. The logs and two-phase commit must
-    /// serve one new client.
+    /// After stabilisation there are no faults or duplicates, all timers run and are accurate, and
+    /// no bound applies. A tolerated minority may stay down forever. Replicated logs and two-phase
+    /// commit must serve a client that arrives after stabilisation.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set)]
     pub settles: bool,
 }
 
 impl Settles {
-    /// Checks that the other parameters allow `--settles`. `needs` adds the model's own
-    /// requirements, as pairs `(is_unmet, required_flags)`.
+    /// Checks that the other parameters allow `--settles`. `needs` lists the model's own
+    /// requirements. In each pair, the `bool` is true if the requirement is violated, and the
+    /// string names the flags that the user must pass instead.
     pub(crate) fn validate(
         &self,
         (framework, environment): (Framework, &Environment),
@@ -62,7 +64,8 @@ impl Settles {
     }
 }
 
-/// The preferred sets of flags for `--liveness`, in a model that supports `--symmetry`.
+/// `--liveness` tries several sets of flags in order. Returns the first two sets for a model that
+/// supports `--symmetry`.
 pub(crate) fn symmetric_choices() -> Vec<String> {
     vec![format!("{SETTLES} --symmetry true"), SETTLES.to_owned()]
 }

@@ -19,10 +19,10 @@ pub struct Place {
     /// The first of consecutive UDP ports; 0 takes free ones
     #[arg(long, global = true, default_value_t = 3001)]
     port: u16,
-    /// Keep the records here, to start again with them [default: a new temporary directory]
+    /// Keep durable state here across restarts [default: a new temporary directory]
     #[arg(long, global = true)]
     directory: Option<PathBuf>,
-    /// Do not send the model's requests, only print them
+    /// Print the client's requests instead of sending them
     #[arg(long, global = true)]
     no_client: bool,
 }
@@ -70,7 +70,9 @@ impl Place {
     }
 }
 
-/// Fails if the current directory has a `.storage` file for an address outside `addresses`.
+/// Stateright stores each actor's durable state in `ADDRESS.storage`, in the current directory.
+/// This function fails if such a file matches none of `addresses`, because no actor would recover
+/// that state.
 fn owning_all_records(addresses: Vec<SocketAddrV4>) -> Result<Vec<SocketAddrV4>, String> {
     let files = std::fs::read_dir(".").map_err(|error| format!("--directory: {error}"))?;
     let owners = files.filter_map(|it| {
@@ -125,7 +127,8 @@ pub fn run(model: &Model, place: &Place) -> Result<(), String> {
             ));
         }
     } else {
-        // Bind before the thread starts. Later, the client could race `cluster.run` for a port.
+        // Bind the client's socket here. If the new thread did the binding, it could race with
+        // `cluster.run` for a port.
         let socket = loopback_socket();
         std::thread::spawn(move || {
             let Err(error) = socket.and_then(|socket| client(&socket, &processes, requests));

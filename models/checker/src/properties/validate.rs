@@ -1,4 +1,5 @@
-//! Replays each example or counterexample before it is reported. Shares no code with the search.
+//! Replays each example or counterexample before it is reported. The replay shares no code with the
+//! search.
 //!
 //! The check compares whole states rather than fingerprints, and derives fairness from the model's
 //! actions. As in TLA+, fairness applies to a *class* (set) of actions. A step from `s` to `t`
@@ -97,7 +98,8 @@ where
             .any(|action| model.next_state(from, action).as_ref() == Some(to))
 }
 
-/// Returns the fairness classes enabled in `state`. If `next` is given, only steps to `next` count.
+/// Returns the fairness classes of the actions that lead from `state` to a different state. If
+/// `next` is given, the actions must lead to `next`.
 fn classes<M: Model>(
     model: &M,
     fairness: &[Fairness<M>],
@@ -191,7 +193,7 @@ where
 pub(crate) enum Treated {
     /// None of the actions is enabled in the cycle.
     Disabled,
-    /// The cycle takes an action from each fairness class that it enables.
+    /// Every fairness class that is enabled somewhere in the cycle is also taken in the cycle.
     Taken,
     /// Some fairness class is never taken, but is disabled at times. Weak fairness allows this.
     Interrupted,

@@ -8,8 +8,8 @@ use stateright::{Model, Path, Property as TheirProperty};
 
 use crate::properties::{Condition, Property};
 
-/// The maximum number of state properties. Stateright takes no closures, so each property needs its
-/// own function.
+/// The maximum number of state properties. Stateright takes function pointers instead of closures,
+/// so a fixed number of functions is generated at compile time, one for each property.
 pub const PROPERTIES_MAX: usize = 32;
 
 /// The name of the extra property that keeps Stateright from stopping early.

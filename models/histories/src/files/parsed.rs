@@ -9,7 +9,7 @@ pub(crate) enum Problem {
     Incomplete,
     /// The text is invalid at this offset.
     Invalid(usize, String),
-    /// An earlier line turned out to be invalid. The error already has its position.
+    /// An earlier line turned out to be invalid. The `FileError` says which line.
     File(FileError),
 }
 
@@ -23,7 +23,8 @@ pub(super) enum Step {
 
 pub(super) type Parsed = Result<Step, Problem>;
 
-/// Returns the offset in `text` of the next CR or LF, searching from offset `from`.
+/// Returns the offset in `text` of the next CR or LF, searching from offset `from`. `is_last` means
+/// that no more input follows `text`, so the final line needs no terminator.
 pub(super) fn line_end(text: &str, from: usize, is_last: bool) -> Result<usize, Problem> {
     let is_end = |byte: &u8| matches!(byte, b'\n' | b'\r');
     match text.as_bytes()[from..].iter().position(is_end) {

@@ -28,7 +28,7 @@ pub type ProtocolState<P> = SystemState<P, Script<P>>;
 
 type Model<P> = System<P, Script<P>>;
 
-/// The flags besides those of the environment.
+/// The flags that `ProtocolCheck` adds to the `Environment` flags.
 #[derive(Args, Clone, Serialize)]
 struct Added {
     /// Check liveness on an unreliable network that eventually becomes synchronous
@@ -76,7 +76,8 @@ where
         }
     }
 
-    /// Adds a request, which is submitted once, at any time when the process is up.
+    /// Adds a client request for `process`. Each run submits the request at most once. The
+    /// submission can happen in any state in which the process is up.
     ///
     /// # Panics
     ///
@@ -167,8 +168,10 @@ where
     }
 
     /// Checks liveness under partial synchrony ([`settle`]), unless `--settles false` is passed.
-    /// The system may stabilise in any state. From then on, `bound_timers` does not apply and every
-    /// request is eventually submitted. This check ignores assumptions added with `fairness`.
+    ///
+    /// At an arbitrary point in each run, the system stabilises: faults stop and timeouts become
+    /// accurate. From then on, `bound_timers` does not apply and every request is eventually
+    /// submitted. This check ignores assumptions added with `fairness`.
     pub fn settles(mut self, settling: Settling<P>) -> Self {
         self.settling = Some(settling);
         self

@@ -15,7 +15,8 @@ use crate::ids::subsumption::liveness::{Finding, Liveness};
 use crate::ids::tables::Tables;
 use crate::reductions::reduction::KIND;
 
-/// The name of a built-in property that is reported only when it is violated.
+/// The name of a built-in property: after stabilisation, the processes must not exchange messages
+/// forever without waiting for a timer. Reports list this property only when it is violated.
 const DELIVERIES_END: &str = "after stabilisation, deliveries end";
 
 const ENDLESS: &str = "After stabilisation, deliveries go on forever, so no timer fires again.";
@@ -23,7 +24,8 @@ const UNCONFIRMED: &str =
     "The search found a run that misses the goal, but a replay does not confirm it.";
 const REACHED_BEFORE: &str = "A run can stay outside the goal forever, but may have reached it before. \
     A search from tuples needs a goal that lasts or recurs.";
-/// The reason given for a possibly spurious violation. It causes a second, exact search.
+/// Explains why an invariant is undecided. If an over-approximating search reports this text, the
+/// checker runs an exact search next.
 pub(super) const UNCONFIRMED_INVARIANT: &str =
     "The search found a violation after stabilisation, but a replay does not confirm it.";
 const ONLY_BEFORE: &str = "Checked only before stabilisation.";
@@ -39,8 +41,8 @@ pub(super) struct Notes {
     endless: Option<PropertyReport>,
     /// The indexes of the invariants that were checked after stabilisation.
     pub evaluated: Vec<usize>,
-    /// True if invariants on pairs of processes were skipped in some states with messages in
-    /// flight.
+    /// True if the search may have skipped some orders of message delivery. An invariant that
+    /// compares two processes is then fully checked only in states with no message in flight.
     pub skips_pairs: bool,
 }
 
@@ -172,8 +174,8 @@ pub(super) fn note_coverage(
             Kind::Always if skips_pairs && outline.goal.reads == Reads::EachPair => WHEN_QUIESCENT,
             _ => continue,
         };
-        // Add the caveat only to an ordinary pass. On any other verdict, it would replace the
-        // default explanation.
+        // Leave unexpected and vacuous verdicts alone. The report generates an explanation for
+        // them, but only if their `reason` is empty.
         let holding = (report.check.properties.iter_mut())
             .filter(|it| it.holds == Some(true) && it.expected && !it.vacuous);
         for verdict in holding.filter(|it| it.name == outline.name) {
@@ -182,7 +184,6 @@ pub(super) fn note_coverage(
     }
 }
 
-/// Returns the maximum number of processes that stay down, and the liveness assumptions as text.
 fn assumptions(tables: &Tables) -> (usize, Vec<String>) {
     let settles = tables.settles.as_ref().expect("the system settles");
     let down_max = settles
@@ -218,7 +219,9 @@ impl Notes {
             .for_each(|it| report.note_settled(it));
         for verdict in &mut report.check.properties {
             if let Some((_, why)) = self.refused.iter().find(|it| it.0 == verdict.name) {
-                // The first line of `reason` wrongly blames a bound of the model, so replace it.
+                // By default, the first line of `reason` says that the property is undecided
+                // because a run reached a bound of the model. Here the real cause is `why`, so
+                // replace that line.
                 let run = verdict.reason.split_off(verdict.reason.len().min(1));
                 verdict.reason = [vec![why.clone()], run].concat();
             }

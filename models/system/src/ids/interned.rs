@@ -35,7 +35,8 @@ impl<T: Hash, M> Interned<T, M> {
     }
 }
 
-/// The system that interned a value, and the value's id in that system.
+/// The id of an interned value. Each `System` assigns its own ids, so `system` records which
+/// `System` assigned this id.
 #[derive(Debug)]
 pub struct Identity {
     pub(crate) system: u64,

@@ -26,7 +26,6 @@ pub trait Subject: Sync {
 
     fn init_states(&self) -> Vec<State>;
 
-    /// How the canonical form of a state is found.
     fn reduction(&self) -> Reduction;
 
     /// The callbacks that find and rename ballots or terms, for [`Reduction::Numbers`].
@@ -39,7 +38,8 @@ pub trait Subject: Sync {
 
     fn assumption(&self, index: usize) -> Option<Assumption>;
 
-    /// The fairness class of `action` under the assumption at index `assumption`.
+    /// A fairness assumption groups actions into classes, and requires fairness for each class.
+    /// Returns the class of `action`, or `None` if the assumption does not cover `action`.
     fn class(&self, assumption: usize, action: Action) -> Option<u64>;
 
     /// Evaluates at most 64 `predicates` on `state`, and sets a bit for each true predicate.
@@ -49,8 +49,8 @@ pub trait Subject: Sync {
     /// example or a counterexample) for `properties[i]`.
     fn evaluate_step(&self, step: ClassStep<'_>, network: Network, properties: &[usize]) -> u64;
 
-    /// Evaluates `property` on the given processes only. True if they provide an example or a
-    /// counterexample. The property must not need the other processes.
+    /// Whether `state` is an example or a counterexample for `property`, after removing every
+    /// process that is not in `processes`. The property must not look up a removed process.
     fn is_witness_among(&self, property: usize, state: &[Id], processes: &[usize]) -> bool;
 
     fn sentence(&self, action: Action) -> String;
@@ -70,26 +70,27 @@ pub trait Subject: Sync {
     fn check_symmetry(&self) -> Option<Vec<String>>;
 }
 
-/// A fairness assumption: its name, its strength, and the address of the function that defines it.
+/// A fairness assumption: its name, its strength, and the address of its `class` closure. Closures
+/// cannot be compared, so the address serves as the assumption's identity.
 pub type Assumption = (&'static str, Strength, usize);
 
-/// Lists the metadata of each property of `subject`.
 pub fn outlines(subject: &dyn Subject) -> impl Iterator<Item = Outline> {
     (0..).map_while(|index| subject.property(index).cloned())
 }
 
-/// The fairness assumptions of a subject.
 pub fn assumptions(subject: &dyn Subject) -> impl Iterator<Item = Assumption> {
     (0..).map_while(|index| subject.assumption(index))
 }
 
-/// The state-space reduction: by process symmetry (`Orbits`), or by renumbering ballots or terms.
+/// How equivalent states are merged. `Orbits` permutes symmetric processes. `Numbers` renumbers
+/// ballots or terms.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub enum Reduction {
     None,
     Orbits,
     Numbers,
-    /// The model supplies its own canonical-form function, which takes typed states instead of ids.
+    /// The model supplies its own canonical-form function. That function takes a `SystemState`, so
+    /// each state must be decoded first.
     Typed,
 }
 
@@ -187,7 +188,8 @@ impl IdRun {
     }
 }
 
-/// A state stored as ids. It has the same hash as the corresponding `SystemState`.
+/// A `SystemState` in which each part, such as a process, is replaced by its interned id. Both
+/// forms of a state have the same hash.
 #[derive(Clone, Debug)]
 pub struct IdState {
     pub ids: State,
@@ -232,7 +234,8 @@ impl Unreduced<'_> {
         IdState { ids, hashes }
     }
 
-    /// The fairness class of `action` under the first assumption that covers it.
+    /// Finds the first fairness assumption that covers `action`, and returns the action's class
+    /// under that assumption. `assumptions` is the number of assumptions to try.
     pub fn class(&self, assumptions: usize, action: Action) -> Option<ClassName> {
         (0..assumptions).find_map(|at| Some((at, self.0.class(at, action)?)))
     }
@@ -256,7 +259,7 @@ impl<'a> Canonicaliser<'a> {
         }
     }
 
-    /// Writes the canonical form of `state` to `canonical`. `scratch` speeds up renumbering.
+    /// Writes the canonical form of `state` to `canonical`. `scratch` only affects speed.
     #[inline]
     pub fn write(
         &self,
@@ -318,7 +321,6 @@ impl Model for Unreduced<'_> {
     }
 }
 
-/// A model with its properties and its fairness assumptions.
 pub type Parts<'p, 'a> = (
     &'p IdModel<'a>,
     &'p [Property<IdModel<'a>>],
@@ -347,7 +349,6 @@ pub fn describe_turns<'a>(model: &IdModel<'a>, run: &Run<IdModel<'a>>, turns: us
     })
 }
 
-/// Builds an `IdModel` from `subject`, with its properties and fairness assumptions.
 pub fn claimed(subject: &dyn Subject) -> Claimed<IdModel<'_>> {
     let model = Quotient::new(Unreduced(subject), |model, state| {
         match model.0.reduction() {
@@ -389,8 +390,8 @@ fn holds(model: &IdModel<'_>, state: &Representative<IdState>, predicate: Predic
 pub fn can_see_stuttering(system: &IdSystem<'_>, reads: &Reads) -> bool {
     match reads {
         Reads::ProcessStep => false,
-        // Assertions on protocol steps run when a step is first cached, and a failure sets this
-        // flag. Until then, there is nothing to report.
+        // A promise is an assertion on protocol steps. It is checked when a step is first cached,
+        // and a failure sets this flag. While the flag is clear, there is no violation to report.
         Reads::Promise => system.tables.has_broken_promise.load(Ordering::Relaxed),
         _ => true,
     }

@@ -1,10 +1,14 @@
-//! A per-thread index of the shared `Tables`. Flat arrays map each id to its record and to the
-//! record's hash, so a look-up takes a single memory load.
+//! Speeds up look-ups in the `Tables` that all threads share.
+//!
+//! `Tables` holds one record of metadata for each interned process, outbox and application state.
+//! Each thread keeps flat arrays that map an id to its record and to the record's hash. A look-up
+//! then takes a single memory load.
 
 use super::tables::{OutboxRecord, ProcessRecord, Tables, ViewRecord};
 use super::{Id, IdSystem};
 
-/// The records that existed at the last [`RecordCache::update`].
+/// One thread's references to the entries of the shared `Tables`. An entry that was added after the
+/// last `update` is read from `Tables` directly.
 pub struct RecordCache<'a> {
     processes: Column<'a, ProcessRecord>,
     outboxes: Column<'a, OutboxRecord>,
@@ -64,7 +68,6 @@ impl<'a> RecordCache<'a> {
         }
     }
 
-    /// Adds the records that `tables` has gained since the last call.
     pub fn update(&mut self, tables: &'a Tables) {
         self.processes
             .update(&tables.processes, |record| record.hash);

@@ -90,8 +90,8 @@ impl Recording {
         self.view().describe(self, &run)
     }
 
-    /// Prepares the recorded runs for the Explorer. Each run is shown as the example or
-    /// counterexample of a synthetic property.
+    /// Prepares the recorded runs for the Explorer. The Explorer lists runs as examples or
+    /// counterexamples of properties, so this function makes up one property for each run.
     pub fn exhibit(self) -> Exhibit {
         let properties = self.runs.iter().enumerate().map(|(index, it)| {
             let last = (index, it.moments.len() - 1);

@@ -27,9 +27,9 @@ use crate::search::monitor::Monitor;
 use crate::search::subsumption::map_chunks;
 use crate::search::synchronous::{Mask, each};
 
-/// The threads search from at most this many start states before their results are collected.
+/// A round is searched once per start state. At most this many searches form one parallel batch.
 const BATCH: usize = 256;
-/// The number of expansions between two checks of the limits.
+/// A search checks its resource limits each time it has expanded this many states.
 const CHECK_EVERY: usize = 1024;
 
 /// The maximum number of times that a round is searched again. Beyond this, the search gives up,
@@ -83,7 +83,8 @@ impl Results {
     }
 }
 
-/// A set of states without messages, each with the start state that first led to it.
+/// A set of global states, stored without their networks. A round is searched once per start state,
+/// and `parents[i]` is the index of the start state whose search first reached state `i`.
 #[derive(Default)]
 struct Traced {
     tuples: Lists,
@@ -98,7 +99,6 @@ impl Traced {
     }
 }
 
-/// The messages, start states and end states of one round.
 struct Layer {
     round: Round,
     cross_round_messages: Vec<Vec<Id>>,
@@ -128,9 +128,11 @@ pub struct Pass<'a> {
     pool: Pool,
     recorder: Recorder,
     layers: Vec<Layer>,
-    /// The number of histories that had been interned when the last round finished.
+    /// The number of distinct values of Stateright's `history` that had been seen when the latest
+    /// round finished.
     histories: usize,
-    /// The properties whose suspected example or counterexample was not reproduced in the model.
+    /// The search over-approximates, so a real run must confirm each example or counterexample.
+    /// These are the properties for which a confirmation has failed.
     unconfirmed: Mask,
     /// For each property, the number of suspected examples or counterexamples in this round.
     suspects: [usize; Mask::BITS as usize],
@@ -195,9 +197,11 @@ impl<'a> Pass<'a> {
         Ok(end)
     }
 
-    /// Checks that the finished rounds' history updates commute. Returns `Ok(false)` if a resource
-    /// limit prevents the check. If the search has already stopped, the check runs only if it is
-    /// quick.
+    /// The search reorders steps by round. That is sound only if steps from different rounds
+    /// commute in their effect on Stateright's `history`. This function checks that they do.
+    ///
+    /// Returns `Ok(false)` if the check is too expensive. `has_stopped` means that the search ended
+    /// early, in which case the check may take only a few seconds.
     fn check_histories(&self, workers: &mut [Worker], has_stopped: bool) -> Result<bool, Declined> {
         let (monitor, histories) = (self.monitor, self.histories);
         if !self.recorder.is_affordable(histories, monitor, has_stopped) {
@@ -274,9 +278,11 @@ impl<'a> Pass<'a> {
         self.monitor.limit(self.results.progress.unique, 0)
     }
 
-    /// Builds the start states of `round` from the previous round's end states, up to symmetry. An
-    /// end state keeps only what later rounds can observe. A start state replaces each of its parts
-    /// by the set of local states or histories from earlier rounds that look the same.
+    /// Builds the start states of `round` from the previous round's end states, up to symmetry.
+    ///
+    /// For each actor, an end state stores only a key: the part of the actor's state that later
+    /// rounds can observe. This function replaces each key by the set of all states with that key
+    /// that earlier rounds reached. Stateright's `history` is treated in the same way.
     fn layer(&mut self, round: Round, initial: &Traced) -> Layer {
         let (Worker { cache, keys, .. }, mut starts) = (&mut *self.own, Traced::default());
         let members = [Part::Local, Part::History]
@@ -356,8 +362,10 @@ impl<'a> Pass<'a> {
         Ok(None)
     }
 
-    /// Runs one search per start state in `batch`, in parallel. If a search suspects a violation,
-    /// it stops, and so do all later ones, because a bug can make the round's state space huge.
+    /// Runs one search per start state in `batch`, in parallel.
+    ///
+    /// A protocol bug can make the round's state space huge, so a search stops at the first
+    /// possible violation. The searches that come after it in `batch` stop too.
     fn visit_batch(
         &self,
         all: &mut [RoundSteps<'_>],
@@ -405,7 +413,6 @@ impl<'a> Pass<'a> {
         })
     }
 
-    /// Merges the states, messages and history updates that one thread has found in a round.
     fn absorb(&mut self, steps: RoundSteps<'_>) {
         let (cache, round) = (&mut steps.worker.cache, Some(steps.round));
         for (step, _) in &steps.all {
@@ -432,8 +439,9 @@ impl<'a> Pass<'a> {
             .absorb(cache, steps.recorder, steps.round, &effects);
     }
 
-    /// Tries to reproduce a suspected example or counterexample of `property` in the model. To
-    /// limit the cost, only calls 1, 2, 4, 8, ... for each property and round make an attempt.
+    /// The search over-approximates, so an example or counterexample of `property` may be spurious.
+    /// This function looks for a real run that confirms it. Because that is expensive, it tries
+    /// only the property's 1st, 2nd, 4th, 8th, ... candidate in each round.
     fn confirm(&mut self, last: &Layer, mut start: usize, property: usize) -> Result<(), Declined> {
         self.suspects[property] += 1;
         if !self.suspects[property].is_power_of_two() {

@@ -16,7 +16,8 @@ use crate::search::subsumption::map_chunks;
 
 const CHUNK: usize = 16;
 
-/// The rounds in which a message has been sent. An initial message counts as `Many`.
+/// The rounds in which a message has been sent. A message in the initial network counts as `Many`,
+/// so that every round can receive it.
 #[derive(Clone, Copy, PartialEq)]
 enum Sent {
     Never,
@@ -32,13 +33,15 @@ impl Sent {
 
 #[derive(Default)]
 pub struct Pool {
-    /// One map for local states and one for histories, indexed by [`Part`]. Each maps an id to the
-    /// lowest round that reached it. An id from the initial state maps to `None`.
+    /// Maps the id of a value to the lowest round that reached the value, or to `None` if the value
+    /// is in the initial state. One map is for actors' states, and the other is for values of
+    /// Stateright's `history`. The array is indexed by [`Part`].
     reached: [HashMap<Id, Option<Round>>; 2],
-    /// One local state of each symmetry class, and whether its steps have been computed.
+    /// One actor state from each symmetry class. The flag is true once `close` has computed the
+    /// steps from that state.
     orbits: Vec<(Id, bool)>,
-    /// The rounds in which each message was sent. The first value dates from the last call of
-    /// `close`, and the second is current.
+    /// The rounds in which each message was sent, as `[before, now]`. `before` is a copy of `now`
+    /// from the last call of `close`, so that the next call can tell what has changed.
     messages: HashMap<Id, [Sent; 2]>,
 }
 
@@ -68,7 +71,6 @@ impl Pool {
             .extend(images.map(|by| (cache.image(Part::Envelope, envelope, by), [before, new])));
     }
 
-    /// The local states or histories (selected by `part`) that were reached before `round`.
     pub fn states_before(&self, part: Part, round: Round) -> Vec<Id> {
         self.reached[part as usize]
             .iter()
@@ -100,8 +102,9 @@ impl Pool {
     /// Returns the rounds in which a new step has become possible, omitting the round `searched`.
     /// Returns `None` if a resource limit was reached.
     ///
-    /// The work is incremental. Local states added since the last call are tried with every input.
-    /// Older states are tried only with messages that are new, or newly sent in a second round.
+    /// The work is incremental. An actor state that was added since the last call is tried with
+    /// every input. An older state is tried only with the messages whose entry in `self.messages`
+    /// has changed since that call.
     pub fn close(
         &mut self,
         workers: &mut [Worker],
