@@ -28,15 +28,19 @@
 //! `max_crashes` limits only how many processes are down at once. This limit hides no safety
 //! violation, because a process that is down behaves like a slow one.
 //!
-//! **After stabilisation**, nothing fails, the bound is lifted, and each message is delivered once.
-//! Timeouts have the same ranges as in production. Messages take no time, so votes do not split
-//! (`cargo actors sample` adds delays). Liveness is checked in this phase, even if a minority of
-//! the servers or acceptors stays down. With fewer than five servers, safety is checked too. With
-//! five or more, each link delivers in order.
+//! **After stabilisation**, nothing fails, each model's bound is lifted, and each message is
+//! delivered once. Timeouts have the same ranges as in production. Messages take no time, so votes
+//! do not split (`cargo actors sample` adds delays). Liveness is checked in this phase, even if a
+//! minority of the servers or acceptors stays down.
 //!
-//! The logs have no snapshots, reads, sessions or membership changes. `cargo models` checks those.
+//! With fewer than five servers, safety is checked after stabilisation too. With five or more,
+//! there would be too many delivery orders, so each link delivers in order in that phase.
+//!
+//! The Raft and Multi-Paxos models here have no snapshots, reads, sessions or membership changes.
+//! `cargo models` checks those features.
 
-// The model files import this crate by name, so that a copy compiles in another package.
+// Users may copy a model file, such as `raft.rs`, into their own package. The model files import
+// from `quorate_actors` instead of `crate`, so that they compile there too.
 extern crate self as quorate_actors;
 
 use quorate_checker::{ModelCheck, PartialSynchrony};

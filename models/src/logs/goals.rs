@@ -22,7 +22,8 @@ const COMMAND: u8 = 200;
 
 type OfView<V> = Box<dyn Fn(&V) -> bool + Send + Sync>;
 
-/// The liveness goals to check. Each optional field holds a property name, or `None` to skip it.
+/// The liveness properties to check. A field such as `reads_end` holds the name under which its
+/// property is reported. If the field is `None`, that property is not checked.
 pub(crate) struct Goals<V> {
     /// The number of servers, and the lowest id of a server that may stay down.
     pub servers: (u16, u16),
@@ -80,9 +81,11 @@ fn settled_leader<'a, P: AnyLog>(
 
 /// Scripts a client that starts after faults end. It opens a session, writes, and then reads.
 ///
-/// The client retries only when a new leader is elected, so a refusal or a lost response shows up
-/// as a liveness violation. The client adds two log entries. That is enough to detect a leader that
-/// fails to free a slot in a flow-control window of size two.
+/// The client retries only when a new leader is elected. So if a stable leader rejects a request or
+/// never responds, the client waits forever, and the check reports a liveness violation.
+///
+/// The client adds two log entries. That is enough to fill a flow-control window of size two, and
+/// so to detect a leader that fails to free space in the window.
 fn new_work<P: AnyLog>() -> NewWork<P> {
     fn common<P: AnyLog>(output: &P::Output) -> Output<Register> {
         output.clone().into()

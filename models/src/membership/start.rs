@@ -8,7 +8,8 @@ use super::parameters::Start;
 use super::{Machine, Model, ModelState, MutatedRaft};
 use crate::system::Action;
 
-/// Runs the cluster's start-up to build the initial state. Returns `None` for `Start::Empty`.
+/// Runs the cluster's start-up to build the initial state. Returns `None` if the model is
+/// configured to start with empty disks.
 pub(super) fn prepared(model: &Model) -> Option<ModelState> {
     let operator = model.application();
     if operator.start == Start::Empty {

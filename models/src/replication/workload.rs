@@ -33,7 +33,8 @@ pub enum Action {
     Read,
     /// Writes a value to a register.
     Write(Value),
-    /// Adds a unique power of two to a counter. The field is the update's sequence number, from 1.
+    /// Adds to a counter. `Increase(n)` is the workload's nth write or counter update, and adds
+    /// 2^(n - 1). The amounts repeat after 62 updates.
     Increase(Value),
     /// Subtracts from a counter. The field determines the amount, as in `Increase`.
     Decrease(Value),

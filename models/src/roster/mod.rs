@@ -1,8 +1,9 @@
 //! Models operators who change a Raft cluster's membership through [`quorate::roster`].
 //!
 //! Like a real node, each modelled node runs [`Peering`](quorate::roster::Peering), a
-//! [`Coordinator`](quorate::roster::Coordinator) and Raft with all extensions. Only connected nodes
-//! can exchange messages. Their addresses and stored state determine whether they can connect.
+//! [`Coordinator`](quorate::roster::Coordinator) and Raft with all extensions. Two nodes must
+//! connect before they can exchange messages. Whether two nodes can connect depends on their
+//! addresses and on the state that they have stored.
 //!
 //! The model makes three assumptions that [`membership`](crate::membership) does not. First, disk
 //! writes are atomic. Second, nodes connect as soon as they can. Third, timers are accurate: they

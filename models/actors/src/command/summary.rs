@@ -30,8 +30,8 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     }
     let sizes = |model: &Model| {
         let first = match model {
-            // Check safety only before stabilisation, which halves the cost for these models. JSON
-            // output keeps the complete check for backward compatibility.
+            // Skip the safety check after stabilisation, to halve the cost for these models. With
+            // JSON output, keep that check for backward compatibility.
             Model::Raft(_) | Model::MultiPaxos(_) if search.format == Format::Table => {
                 model.clone().with_early_safety(true)
             }
@@ -91,8 +91,11 @@ pub fn run(search: &Search) -> Result<Outcome, String> {
     Ok(check::conclude(search, &assumptions, outcome, has_stopped))
 }
 
-/// Simulates random runs of `model`, and prints the highest median latency among its scenarios.
-/// JSON output omits this result, because each JSON line must describe a search.
+/// Simulates random runs of `model`, and measures the time to satisfy each liveness property.
+///
+/// The simulation yields several distributions of that time, for example with different numbers of
+/// actors down. This function prints the highest median. JSON output omits the median, because each
+/// JSON line must describe a search.
 fn sample(model: &Model, search: &Search) -> Result<SampleReport, String> {
     let (line, mut settings) = (model.sampled_line(), Sampling::with_delays(DELAYS));
     (settings.runs, settings.threads, settings.time) = (RUNS, search.threads, search.time);

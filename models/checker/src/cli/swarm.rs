@@ -25,7 +25,7 @@ const WALKS: Walks = Walks {
     steps: 2000,
 };
 
-/// The number of batches of random walks per model with `--deep`. `WALKS` is one batch.
+/// With `--deep`, each model runs this many batches of `WALKS.count` random walks.
 const DEEP_BATCHES: usize = 100;
 
 /// The result of one model's swarm test: random walks, each with a random subset of the features.
@@ -56,8 +56,10 @@ impl<'a> ShortSwarm<'a> {
         Ok(swarm)
     }
 
-    /// Runs one batch of walks in this process. All seeds below `first_seed` must already have
-    /// passed, because the result claims to cover every seed from 0.
+    /// Runs one batch of random walks in this process, with seeds from `first_seed` upwards.
+    ///
+    /// The result reports that every seed from 0 was tested. So the caller must already have run
+    /// the walks with lower seeds, and found no violation.
     fn batch(
         entry: &'a dyn Entry,
         first_seed: u64,
@@ -106,8 +108,10 @@ impl<'a> ShortSwarm<'a> {
         result
     }
 
-    /// Adds a child process's batch of walks to the totals. If the child failed (`passed` is
-    /// `None`), repeats the batch here to build the report.
+    /// Adds a batch of walks that a child process ran to the totals.
+    ///
+    /// `passed` holds the child's state counts, or is `None` if the child failed. After a failure,
+    /// this process repeats the batch to get a full report.
     fn add_batch(
         &mut self,
         passed: Option<child::States>,

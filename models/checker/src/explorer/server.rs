@@ -33,7 +33,7 @@ use crate::search::limits::Limits;
 
 /// The default width of a diagram, in pixels.
 const WIDTH: u16 = 900;
-/// Beyond this many open models, the server closes those that are not in use.
+/// Once the server has cached this many models, it evicts those that are not in use.
 const OPEN_MAX: usize = 64;
 /// The maximum number of steps for `/api/play`, and of states for `/api/window`.
 const STEPS_MAX: usize = 1000;
@@ -64,8 +64,8 @@ pub struct Server {
     models: &'static [&'static dyn Entry],
     /// The default model, for requests that do not name one.
     first: Arc<Exhibition>,
-    /// The other open models. The `bool` in the key is true for free play, the mode that lifts a
-    /// model's bounds.
+    /// Caches the other models that requests have named. The `bool` in the key is true if the
+    /// request had `play=free`, which lifts the model's bounds.
     others: Mutex<HashMap<(Selection, bool), Arc<Exhibition>>>,
     /// Caches each model's JSON entry in the response of `/api/models`.
     listed: Vec<OnceLock<String>>,
@@ -203,7 +203,7 @@ impl Server {
         }
     }
 
-    /// Returns the model that `query` selects, or `self.first` if it names no model.
+    /// Returns the model that `query` names, or the default model if `query` names none.
     fn exhibition(&self, query: &str) -> Result<Arc<Exhibition>, Refused> {
         let is_free = match query_value(query, "play").as_deref() {
             None => false,
@@ -246,7 +246,8 @@ impl Server {
             let position = claim.parse().ok().filter(|position| *position < count);
             position.ok_or_else(|| Refused(400, format!("there is no property {claim}")))
         });
-        // Lock before starting, so that concurrent requests cannot stop the newer search.
+        // Take the lock before starting the search. Otherwise two concurrent requests could store
+        // their searches in the wrong order, and the older search would replace the newer one.
         let mut latest = lock(&self.search);
         let started = exhibition.searches.start(claim.transpose()?, self.limits);
         if let Some(previous) = latest.replace(started) {
@@ -272,8 +273,9 @@ impl Server {
             page.begin(mutant.map(|it| it.breaks));
         }
         let mutant = mutant.map_or_else(String::new, |it| format!(", mutant {}", it.mutant));
-        // Replace property names with titles only if Stateright's Explorer is the front page.
-        // Otherwise keep the names, because programs that read `/stateright/` may match on them.
+        // Each property has a name and a more readable title. Show the titles only if Stateright's
+        // Explorer is the front page. Otherwise keep the names, because programs that read
+        // `/stateright/` may look properties up by name.
         let entry = find(self.models, about.model).ok();
         let titles = Titles::of(entry.filter(|_| self.front == Front::Stateright));
         let model = format!("{} ({}{mutant})", about.model, about.instance);
@@ -311,8 +313,8 @@ fn parsed<T: FromStr>(query: &str, key: &str, expected: &str) -> Result<Option<T
 
 /// Handles `/api/window`, which returns the states of a run from step `from` onwards.
 fn window(exhibition: &Exhibition, numbers: &RunNumbers, query: &str) -> Result<Response, Refused> {
-    // The response omits earlier steps, which liveness properties depend on. So require free play
-    // (the mode without bounds), which has no liveness properties.
+    // A liveness property depends on the whole run, but this response omits the steps before
+    // `from`. So require `play=free`, because a model has no liveness properties in that mode.
     if exhibition.free.is_none() {
         return Err(Refused(
             400,
@@ -362,15 +364,16 @@ fn diagram(
     };
     let (exhibit, width) = (&exhibition.opened.exhibit, width.unwrap_or(WIDTH));
     let from = parsed(query, "from", "a number of steps")?;
-    // `from` is the first step to draw. It applies only with `play=free`, because in the default
-    // mode some models can draw a run only from its initial state.
+    // `from` is the first step to draw. In the default mode, some models can draw a run only from
+    // its initial state. So ignore `from` unless the request selects the mode `play=free`.
     let diagram = match from.filter(|_| exhibition.free.is_some()) {
         Some(from) => (exhibit.typed).diagram(&exhibition.follow(numbers, from)?, width, colours),
         None => exhibit.diagram(numbers, width, colours)?,
     };
     match diagram {
         Some(svg) => Ok(Response::new("image/svg+xml", svg)),
-        // The page can ask for an empty response, because a browser would log a 404 as an error.
+        // A browser logs every 404 as an error. To avoid that, the web page can pass
+        // `missing=empty` and get an empty image instead.
         None if query_value(query, "missing").as_deref() == Some("empty") => {
             Ok(Response::new("image/svg+xml", ""))
         }

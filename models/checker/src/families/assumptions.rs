@@ -71,8 +71,10 @@ impl FlagList {
     }
 }
 
-/// Turns the model's validation message `why` into a usage error. If `why` names flags that the
-/// user did not pass, the error first lists the instance's values for those flags.
+/// Turns `why`, the model's reason for rejecting its parameters, into a usage error.
+///
+/// `why` may mention flags that the user never passed. Their values come from the preset named
+/// `instance`, so the error shows those values too.
 pub(super) fn conflict(
     entry: &dyn Entry,
     (instance, parameters): (&str, Value),
@@ -101,12 +103,13 @@ pub(super) fn conflict(
 #[derive(Clone, Debug)]
 pub struct Assumed {
     pub flags: FlagList,
-    /// Why the model's preferred way to check liveness was rejected. `None` if it was not.
+    /// A model may offer several methods of checking liveness, in order of preference. If `flags`
+    /// selects a later method, this field holds the error that ruled out the first method.
     pub fallback: Option<String>,
 }
 
-/// Chooses the flags to add so that an instance has a liveness property. The added flags never
-/// override the user's flags.
+/// Chooses the flags that `--liveness` adds, because some models have liveness properties only when
+/// certain flags are set. The added flags never override the user's `flags`.
 ///
 /// # Errors
 ///
@@ -125,7 +128,8 @@ pub fn for_liveness(
     let choices = entry.liveness_assumptions(instance, flags);
     let choices = choices.iter().map(|it| FlagList::of_text(it)).collect_vec();
     let mut last: Result<bool, UsageError> = Ok(false);
-    // Each choice is a list of flags. Its first flag identifies the method of checking liveness.
+    // Two choices count as the same method of checking liveness if they begin with the same flag,
+    // such as `--stabilises`.
     let method = |choice: &FlagList| choice.0.first().map(|(name, _)| name.clone());
     let mut fallback = None;
     for choice in [&FlagList::default()].into_iter().chain(&choices) {

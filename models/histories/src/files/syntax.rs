@@ -17,8 +17,10 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    /// Detects the format, or returns `None` if more text is needed. `text` begins at the file's
-    /// first non-blank character, which is on line `line`.
+    /// Detects the file's format, or returns `None` if more text is needed.
+    ///
+    /// `text` begins at the file's first non-blank character, and `line` is that character's line
+    /// number. `is_last` is true if `text` reaches the end of the file.
     pub fn detect(text: &str, is_last: bool, line: u64) -> Option<Self> {
         let mut marks = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
         let is_json = match [marks.next(), marks.next(), marks.next()] {
@@ -46,7 +48,8 @@ impl Syntax {
         }
     }
 
-    /// Parses the next item of `text`, which must not begin with white space.
+    /// Parses the event, comment or punctuation at the start of `text`. The caller must already
+    /// have skipped any white space.
     pub fn next<'a>(&mut self, text: &'a str, is_last: bool, fields: &mut Fields<'a>) -> Parsed {
         let (is_json, closing) = match self {
             Self::Maps { is_json, closing } => (*is_json, closing),

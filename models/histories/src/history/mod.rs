@@ -39,7 +39,8 @@ pub struct Reading {
     pub initial: Option<Datum>,
     /// The meaning of a compare-and-swap that failed.
     pub failed_cas: FailedCas,
-    /// Forces values to be read as `[key value]` pairs. If `false`, pairs are auto-detected.
+    /// If `true`, each event's value is read as a `[key value]` pair, whose key names the object.
+    /// If `false`, the reader infers from the file whether the values are such pairs.
     pub is_keyed: bool,
 }
 
@@ -70,7 +71,7 @@ pub trait FileHistory {
     ///
     /// # Errors
     ///
-    /// If the model does not apply to these operations.
+    /// If `consistency` is not defined for the operations in this history.
     fn satisfies(
         &self,
         consistency: Consistency,
@@ -85,14 +86,14 @@ pub trait FileHistory {
     ///
     /// # Errors
     ///
-    /// If the model does not apply to these operations.
+    /// If Δ-atomicity is not defined for the operations in this history.
     fn least_delta(&self, budget: Budget) -> Result<Least<u64>, Inapplicable>;
 
     /// The smallest k for which the history is k-atomic: [`quorate::consistency::least_k`].
     ///
     /// # Errors
     ///
-    /// If the model does not apply to these operations.
+    /// If k-atomicity is not defined for the operations in this history.
     fn least_k(&self, budget: Budget) -> Result<Least<u64>, Inapplicable>;
 }
 
@@ -112,18 +113,20 @@ pub struct Judgement {
 pub enum Finding {
     /// The history satisfies the model.
     Holds(Reason),
-    /// The history violates the model because of these operations: see
+    /// The history violates the consistency model. The listed operations are a counterexample: see
     /// [`quorate::consistency::Violation`].
     Violated(Vec<ToldOperation>),
     /// The search exhausted its budget before it reached a verdict.
     Undecided,
 }
 
-/// Evidence that a history satisfies a model. It is a [`quorate::consistency::Explanation`] that
-/// identifies each operation by the line number of its invocation.
+/// Evidence that a history satisfies a consistency model. This type mirrors
+/// [`quorate::consistency::Explanation`], but identifies each operation by the line number of its
+/// invocation.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reason {
-    /// The witness orderings: one for the whole history or one per session, depending on the model.
+    /// Orderings of the operations that explain the observed results. Depending on the consistency
+    /// model, there is one ordering for the whole history or one per session.
     pub orders: Vec<Vec<u64>>,
     /// Each read, with the write that it observed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -135,7 +138,7 @@ pub struct Reason {
 pub struct ToldOperation {
     /// The process.
     pub process: String,
-    /// The invocation's position in the order of the reported events, counted from 1.
+    /// The invocation's position among all invocations and responses in the report, counted from 1.
     pub invoked: u64,
     /// The response's position in the order of events, or `None` if the outcome is unknown.
     pub returned: Option<u64>,
@@ -151,7 +154,8 @@ pub(crate) trait Checked: FileHistory {
     fn assumptions_mut(&mut self) -> &mut Assumptions;
 
     /// Like [`FileHistory::judge`], but calls `report` with each judgement as soon as it is known.
-    /// The `Hints` list assumptions, such as another initial value, that would remove a violation.
+    /// For a violation, `report` also receives hints about what would make the history pass, such
+    /// as a different initial value.
     fn judge_each(
         &self,
         consistency: Consistency,
@@ -171,7 +175,7 @@ pub(crate) trait Checked: FileHistory {
 }
 
 /// What the checker assumed while reading a file, for display in the report. A field is `None` if
-/// the user chose its value with a flag, or if it does not apply.
+/// no assumption was needed, for example because the user gave the value with a flag.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Assumptions {
     pub format: String,

@@ -1,4 +1,5 @@
-//! Turns a file into a history: parses it, infers the keys and the object type, and pairs events.
+//! Turns a file into a history. This module parses the file, infers the keys and the object type,
+//! and matches each invocation with its response.
 
 use std::io::BufRead;
 use std::sync::mpsc;
@@ -26,7 +27,8 @@ pub(crate) struct Options {
     pub has_no_keys: bool,
     pub ignores_times: bool,
     pub ignores_nil_reads: bool,
-    /// Whether events with equal times are concurrent even if the file is sorted by time.
+    /// If a file is sorted by time, events with equal times are normally ordered by line. This
+    /// option treats such events as concurrent instead.
     pub overlaps_ties: bool,
 }
 
@@ -39,7 +41,8 @@ impl From<&Reading> for Options {
     }
 }
 
-/// Reads a history that may still be growing, and reports an error as soon as it is found.
+/// Reads a history that is still being written. Returns an error without waiting for the end of the
+/// input.
 ///
 /// # Errors
 ///

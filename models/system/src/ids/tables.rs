@@ -24,7 +24,8 @@ pub struct Tables {
     pub environment: Environment,
     pub process_count: usize,
     pub forgetting: Forgetting,
-    /// Whether crashes count against the budget. If not, a process may restart any number of times.
+    /// Whether crashes count against the limit `Environment::crashes`. If not, a process may
+    /// restart any number of times.
     pub counts_crashes: bool,
     /// True if the model declares that, in every "P leads to Q", P is false until stabilisation.
     pub triggers_are_stable: bool,
@@ -45,16 +46,19 @@ pub struct Tables {
 
 /// The configuration of [partial synchrony](super::settling).
 pub struct PartialSynchrony {
-    /// The sets of processes that may stay down. The list is closed under subsets.
+    /// The sets of processes that may stay down forever once the network has stabilised. Every
+    /// subset of a listed set is listed too.
     pub tolerated: Vec<ProcessSet>,
     /// Whether clients retry some requests after stabilisation.
     pub retries: bool,
-    /// The total number of requests and responses of the post-stabilisation client, or 0 without
-    /// one.
+    /// A model may script a client (`NewWork`) that starts once the network has stabilised. This is
+    /// the number of requests plus responses in the whole script, or 0 if there is no script.
     pub last_stage: u8,
-    /// Whether the safety search defaults to `Mode::Merging`, which over-approximates.
+    /// Whether the safety search defaults to `Mode::Merging`. That mode merges states that differ
+    /// only in their messages, so it may visit unreachable states.
     pub prefers_merging: bool,
-    /// Temporarily disables stabilisation, and the crashes beyond the budget that precede it.
+    /// Liveness checks need two extra kinds of action: `Stabilise`, and crashes that may exceed the
+    /// model's crash limit. While this flag is set, both kinds are disabled.
     pub is_paused: AtomicBool,
 }
 
@@ -65,9 +69,9 @@ pub struct Forgetting {
     pub is_on: bool,
     /// The number of rules by which the application declares messages obsolete.
     pub rules: usize,
-    /// Whether any rule reads the application's state.
+    /// Whether the application's state can affect which messages are obsolete.
     pub by_view: bool,
-    /// Whether obsolete messages stay in flight. Set by [`crate::System::whole`].
+    /// Whether obsolete messages stay in flight even if `is_on` is true.
     pub keeps_spent: bool,
 }
 
@@ -80,13 +84,15 @@ pub struct ProcessRecord {
     /// Whether the process is up and needs no flush before its next input.
     pub takes_input: bool,
     pub has_pending: bool,
-    /// True if the disk, once flushed, holds the state that `Protocol::durable` returns.
+    /// Whether the disk, once flushed, matches the part of the process's in-memory state that
+    /// should be durable (`Protocol::durable`).
     pub reads_back: bool,
     /// The timers that are set.
     pub timers: Box<[Timer]>,
     /// The [`Outcome`] of each [`Input`].
     pub steps: AtomicMap<3, 8>,
-    /// The kind of each entry of `timers`. Needed only if the model rules out false timeouts.
+    /// The kind of each entry of `timers`, computed on demand. A model that assumes accurate
+    /// timeouts uses the kind to decide when a timer may fire.
     pub timer_kinds: OnceLock<Box<[TimerKind]>>,
     pub derived: AtomicMap<1, 4>,
 }
@@ -106,7 +112,8 @@ pub struct ViewRecord {
     pub hash: u128,
     /// The requests that may be made, each with its receiver.
     pub requests: Box<[(ProcessId, Id)]>,
-    /// The number of requests and responses of the post-stabilisation client so far.
+    /// The progress of the scripted client (`NewWork`) that starts once the network has stabilised:
+    /// the number of requests that it has sent, plus the number of responses that it has received.
     pub stage: u8,
     pub derived: AtomicMap<1, 4>,
 }
@@ -213,7 +220,7 @@ impl ViewRecord {
         }
     }
 
-    /// The cached transitions, each with the id of the resulting application state.
+    /// The cached updates of this application state, each with the id of the resulting state.
     pub fn known_steps(&self) -> Vec<(ViewUpdate, Id)> {
         let steps = self.derived.pairs().filter_map(|(key, [after])| {
             let id = key % (1 << ID_BITS);
@@ -325,7 +332,7 @@ impl Tables {
         ids.iter().map(|id| self.message(*id).message).collect()
     }
 
-    /// Interns an outbox. `in_flight` must be in canonical order.
+    /// Interns an outbox. `in_flight` must be ordered as `link::sort` orders messages.
     pub fn intern_outbox(&self, in_flight: &[Message]) -> Id {
         let link_max = usize::from(self.environment.link_max);
         let record = || OutboxRecord {
@@ -373,8 +380,9 @@ impl IdSystem<'_> {
             .list(outbox.derived.derive(Derived::CrashLosses, 0, || {
                 let environment = &self.tables.environment;
                 let losses = match environment.drops {
-                    // With unlimited drops, a crash need not lose messages, because `Drop` actions
-                    // reach the same states. This avoids one crash action per subset of messages.
+                    // Normally there is one crash action for each set of messages that the crash
+                    // may lose. With unlimited drops, one crash that loses nothing is enough,
+                    // because `Drop` actions can then lose the same messages.
                     Environment::UNLIMITED => vec![Vec::new()],
                     _ => link::crash_losses(&outbox.in_flight, environment.network),
                 };
@@ -407,7 +415,8 @@ impl IdSystem<'_> {
         derived.derive(kind, argument, || self.callbacks.view_after(view, update))
     }
 
-    /// Adds `message` unless `in_flight` already has `copies_max` copies. Returns true if added.
+    /// Adds `message` to `in_flight`. Returns false instead if `in_flight` already holds as many
+    /// copies of the message as the environment allows.
     pub fn send(&self, in_flight: &mut Vec<Message>, message: Id) -> bool {
         let message = self.tables.message(message).message;
         let by_value = |one: Message, other: Message| self.callbacks.compare(one.id, other.id);
@@ -422,7 +431,8 @@ impl IdSystem<'_> {
         let mut in_flight: Vec<Message> = new.collect();
         let by_value = |one: Message, other: Message| self.callbacks.compare(one.id, other.id);
         let kind = match tables.settles {
-            // Partial synchrony delivers every copy after stabilisation, so keep duplicates.
+            // `link::sort` removes duplicates from a `Set` network. Under partial synchrony, every
+            // copy is delivered after stabilisation, so sort as a `Bag` to keep the duplicates.
             Some(_) => NetworkKind::Bag,
             None => tables.environment.network,
         };

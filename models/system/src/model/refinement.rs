@@ -2,7 +2,10 @@
 //!
 //! An [`Abstraction`] maps the events of a step to abstract actions, which an `Evaluator` performs.
 //! The abstract state is part of the system's state, so the search never merges paths whose
-//! abstract states differ. Storing it in the field `SystemState::view` avoids a new `System` type.
+//! abstract states differ.
+//!
+//! The abstract state is stored with the application's state, in `SystemState::view`. A system
+//! therefore has the same Rust type with and without the refinement check.
 
 use quorate::protocol::Protocol;
 use quorate_checker::{Claimed, Property};
@@ -13,8 +16,10 @@ use super::{Application, System, SystemState};
 use crate::ids::scope::Reads;
 use crate::processes::{Action, Event, Process};
 
-/// The name of the refinement property. It requires that each abstract action is enabled when
-/// performed, and that every process agrees with the resulting abstract state.
+/// The name of the property that a protocol refines an abstract protocol.
+///
+/// Each step of the protocol maps to actions of the abstract protocol. The property requires that
+/// each of those actions is enabled, and that each process's state then matches the abstract state.
 pub const REFINES: &str = "refinement";
 
 /// A refinement mapping from the protocol `P` to an abstract protocol.
@@ -47,7 +52,8 @@ struct Violation {
 
 type Performed = (&'static str, Vec<Element>);
 
-/// The abstract state, which each system state includes. It stops changing after a violation.
+/// The state of the abstract protocol, as stored in each system state. Once `violation` is set,
+/// `state` no longer changes.
 #[derive(Clone, Debug, Eq, Hash, PartialEq)]
 pub(crate) struct History {
     state: State,

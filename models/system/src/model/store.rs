@@ -1,7 +1,7 @@
 //! Stores the typed value behind each id, and converts states between typed values and ids.
 //!
-//! The values are [`Interned`], so they are never freed. Ids are local to one `System`, so a value
-//! from another `System` is interned again.
+//! The values are [`Interned`], and are never freed. An id is valid only in the `System` that
+//! assigned it, so a value from another `System` is interned again.
 
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -28,8 +28,11 @@ use crate::processes::{
     Action, Envelope, Envelopes, Event, InternedProcess, Network, Outbox, Process,
 };
 
-/// Interns values, and looks them up by id. Each value is stored with an owning process and a hash.
-/// Equal values get different ids if their owners or hashes differ.
+/// Interns values, and looks them up by id.
+///
+/// The caller supplies each value's owner, such as the process that receives a request. The caller
+/// may also supply a hash that covers the value's metadata `M`. Equal values get different ids if
+/// their owners or hashes differ.
 #[derive_where(Default)]
 pub(crate) struct Store<T: 'static, M: 'static = ()> {
     index: Index,
@@ -62,8 +65,8 @@ impl<T: Eq + Hash, M> Store<T, M> {
         })
     }
 
-    /// Adds `value`, unless another thread has just done so. `record` receives the new id, and
-    /// returns the value's metadata.
+    /// Adds `value`, unless another thread has just done so. If the value is new, calls `record`
+    /// with the new id to build the metadata that is stored beside the value.
     fn add(&self, owner: ProcessId, hash: u128, value: T, record: &mut dyn FnMut(Id) -> M) -> Id {
         let value = std::cell::RefCell::new(Some(value));
         let is_equal = |id| {
@@ -314,8 +317,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.view_id_with(view, None, Stage::default())
     }
 
-    /// Interns the application's state, together with the refinement check's abstract state and the
-    /// progress of the post-stabilisation client.
+    /// Interns the application's state `view`, together with `history` and `stage`. `history` is
+    /// the abstract state of the refinement check. `stage` is the progress of the scripted client
+    /// (`NewWork`) that makes requests once the network has stabilised.
     pub(crate) fn view_id_with(&self, view: A::View, history: Option<History>, stage: Stage) -> Id {
         let mut hash = match &history {
             Some(history) => content_hash(&(&view, history)),
@@ -376,7 +380,7 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         })
     }
 
-    /// Builds a network from `in_flight`, which must be in canonical order.
+    /// Builds a network from `in_flight`, which must be ordered as `link::sort` orders messages.
     pub(crate) fn network_of(
         &self,
         in_flight: &[Interned<Envelope<P::Message>>],
@@ -441,6 +445,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
     }
 }
 
-/// Returns the results of `Application::permits` and `Application::may_withhold` for a timer.
+/// A callback that returns `(Application::permits, Application::may_withhold)` for a timer.
 type TimerBounds<'a, P> =
     dyn Fn(&<P as Protocol>::State, &<P as Protocol>::Timer) -> (bool, bool) + 'a;

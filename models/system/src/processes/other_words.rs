@@ -2,8 +2,12 @@
 
 use quorate::protocol::{Effect, HoldBack, Pending, Protocol, RecordOf, Release};
 
-/// Copies `hold_back`, the queue of unflushed writes and deferred effects. The callbacks renumber
-/// the ballots or terms in each item. `words` is mutable state that the callbacks share.
+/// Copies `hold_back`, a process's queue of unflushed disk writes, with its ballots or terms
+/// renumbered.
+///
+/// The queue holds disk records, and the messages and outputs that wait for those records. The
+/// callbacks `record`, `message` and `output` each renumber one kind of item. Every call receives
+/// `words`, so that the callbacks can share mutable state.
 pub fn hold_back_in_other_words<P: Protocol, W>(
     hold_back: &HoldBack<P>,
     words: &mut W,
@@ -29,8 +33,7 @@ pub fn hold_back_in_other_words<P: Protocol, W>(
     }))
 }
 
-/// Builds a queue of unflushed disk writes and the effects that wait for them. `pending` must list
-/// the oldest write first.
+/// Builds a queue of unflushed disk writes. `pending` must list the oldest write first.
 pub fn hold_back_of<P: Protocol>(pending: impl IntoIterator<Item = Pending<P>>) -> HoldBack<P> {
     let mut hold_back = HoldBack::new();
     let mut released = Vec::new();

@@ -1,4 +1,7 @@
-//! Runs the searches that use state-space reduction: first safety (by subsumption), then liveness.
+//! Runs the searches that use state-space reduction: first safety, then liveness.
+//!
+//! The safety search uses *subsumption*: it skips a state if another state differs only by having
+//! more messages in flight.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -39,7 +42,8 @@ pub fn guarded<T>(search: impl FnOnce() -> Result<T, Declined>) -> Result<T, Dec
     catch_unwind(AssertUnwindSafe(search)).unwrap_or_else(panicked)
 }
 
-/// Checks that the initial state, the tolerated crashes and the clients are symmetric.
+/// Checks that permuting the interchangeable actors preserves the initial state, the sets of actors
+/// that may stay down, and the clients' requests. Records the first asymmetry in `cache.group`.
 fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     let [tuple, envelopes] = <[_; 2]>::from(cache.model.initial()).map(<[_]>::to_vec);
     let (group, names) = (Arc::clone(&cache.group), &plan.properties.liveness);
@@ -81,8 +85,10 @@ fn check_symmetry(cache: &mut Cache, plan: &Plan) {
     }
 }
 
-/// Searches with symmetry reduction over `sets` of interchangeable actors. If the search fails and
-/// symmetry may be the cause, retries without symmetry. Returns a note on symmetry for the report.
+/// Searches with symmetry reduction over `sets` of interchangeable actors. If the search ends in an
+/// error that the reduction may have caused, searches again without the reduction.
+///
+/// Returns a note for the report that says how symmetry was used, or why it was not used.
 fn search(
     (model, sets, plan): (&dyn IdModel, &[&[usize]], &Plan),
     settings: &Settings<'_>,
@@ -128,13 +134,15 @@ fn search(
     attempt(cache(&[])).map(|()| Some(note))
 }
 
-/// Checks safety by subsumption, and checks liveness from each reachable *tuple* (a state without
-/// its messages).
+/// Checks safety and liveness without visiting every state.
+///
+/// The safety search skips a state if another state differs only by having more messages in flight.
+/// The liveness search starts from each reachable state, with that state's messages removed.
 ///
 /// # Errors
 ///
-/// If the model needs a search without subsumption. A model that panics is one example, because
-/// this search cannot report the run that leads to the panic.
+/// If the model needs a full search instead. For example, if the model panics, this search cannot
+/// report the run that leads to the panic.
 pub fn explore_tuples<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>(
     _shared: &Arc<PartialSynchrony<A, C, H>>,
     parts @ (model, properties, fairness): Parts<'_, PartialSynchrony<A, C, H>>,
@@ -234,7 +242,8 @@ pub fn explore_actor_tuples<A: CheckableActor, C: Send + Sync + 'static, H: Hist
     let mut phased = PartialSynchrony::new(Arc::clone(model));
     let lifted = properties.iter().map(|it| phased.lift(it)).collect_vec();
     let phased = Arc::new(phased);
-    // Replay the run to restore the last delivered message, which `ActorModel` states record.
+    // An `ActorModel` state records the last delivered message, but the `PartialSynchrony` wrapper
+    // clears that field. So convert a run by replaying its actions on the original model.
     let own_run = |run: Run<PartialSynchrony<A, C, H>>| {
         let mut own = Run::of(run.initial.actors);
         for (action, _) in run.steps {

@@ -11,20 +11,21 @@ use smallvec::SmallVec;
 use crate::search::actors::Declined;
 use crate::search::actors::model::renaming::IdPermutation;
 
-/// The maximum size of a group. If a group would be larger, some actors are not permuted.
+/// The maximum number of permutations in a group. To stay within this limit, `Group::new` leaves
+/// some actors unpermuted.
 const ORDER_MAX: usize = 720;
 
 /// The index of a permutation in its [`Group`].
 pub type Permutation = u16;
 pub const IDENTITY: Permutation = 0;
 
-/// The image of each actor under a permutation.
+/// A permutation as a table: actor `i` maps to actor `map[i]`.
 type Map = SmallVec<[usize; 16]>;
 
 /// A swap or a rotation within one set of interchangeable actors.
 pub struct Generator {
     pub number: Permutation,
-    /// The index of the set of actors that this generator permutes.
+    /// The set that this generator permutes, as an index into the `sets` passed to `Group::new`.
     pub set: usize,
     pub map: IdPermutation,
 }
@@ -37,7 +38,7 @@ pub struct Group {
     pub generators: Vec<Generator>,
     /// A description of the first symmetry violation found.
     fault: OnceLock<String>,
-    /// Whether the symmetry check has covered only a sample of the states.
+    /// True if the checker verified the model's symmetry on only a sample of the states.
     pub is_sampled: AtomicBool,
 }
 
@@ -46,7 +47,8 @@ fn product(outer: &[usize], inner: &[usize]) -> Map {
 }
 
 impl Group {
-    /// Builds the group that permutes actors within each set. The sets must be sorted and disjoint.
+    /// Builds the group for `actors` actors. Each of `sets` lists actors that are interchangeable.
+    /// Each set must be sorted, and no two sets may overlap.
     pub fn new(actors: usize, sets: &[&[usize]]) -> Self {
         let (mut generators, mut order) = (Vec::new(), 1);
         for (index, set) in sets.iter().enumerate() {

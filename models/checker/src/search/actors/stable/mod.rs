@@ -1,10 +1,11 @@
 //! Searches the part of each run that follows stabilisation. This is the second phase of a check.
 //!
-//! * **Claim:** to decide liveness, it suffices to search from each reachable *tuple* (local states
-//!   and history) with an empty network, once for each set of actors that may stay crashed.
-//! * **Condition:** delivering the messages that are in flight at stabilisation must lead to a
-//!   reachable tuple. This holds if the network drains and no bound disables a delivery or a random
-//!   choice. Also, in "P leads to Q", the trigger P must stay true until Q is true.
+//! * **Claim:** to decide liveness, it suffices to search from each reachable state with its
+//!   messages removed, once for each set of actors that may stay crashed.
+//! * **Condition:** delivering the messages that are in flight at stabilisation must lead to one of
+//!   those starting states. This holds if the network eventually becomes empty, and the model's
+//!   bounds never disable a delivery or a random choice. Also, in "P leads to Q", the trigger P
+//!   must stay true until Q is true.
 //! * **Check:** `asynchronous::conditions` checks the deliveries, and `asynchronous::obligations`
 //!   checks the triggers. `verdicts` replays each counterexample in the model.
 //!
@@ -91,7 +92,8 @@ impl Search {
         }
     }
 
-    /// If property `index` has a counterexample, returns the point at which that run stabilises.
+    /// If the search has found a run that violates property `index`, returns where in that run the
+    /// network stabilises.
     fn witness(&self, (index, method): (usize, Method)) -> Option<Origin> {
         match &self.timers {
             _ if !self.decides(method) => None,
@@ -121,7 +123,8 @@ impl Search {
     }
 }
 
-/// The searches of the stabilised system, with the liveness searches listed first.
+/// The searches that explore runs after the network has stabilised. Liveness and safety have
+/// separate searches, and the liveness searches come first.
 pub struct Searches(Vec<Search>);
 
 impl Searches {
@@ -168,8 +171,9 @@ impl Searches {
 
     /// Searches the runs after stabilisation, starting from each given state with an empty network.
     pub fn visit_tuples(&mut self, monitor: &Monitor<'_>, plan: &Plan, tuples: &[(Number, &[Id])]) {
-        // `has_livelock` is set when a liveness violation ends the whole check. The safety searches
-        // then stop too, because a livelock could keep them busy forever.
+        // A liveness search sets `has_livelock` when it finds a violation that ends the whole
+        // check. The flag stops the safety searches, which might otherwise follow the same
+        // non-terminating run forever.
         let has_livelock = AtomicBool::new(false);
         let visit = |search: &mut Search| {
             let is_abandoned = search.configurations.safety.and(Some(&has_livelock));
@@ -201,7 +205,8 @@ impl Searches {
         map_chunks(&mut vec![(); threads.max(1)], (&searches, 1), |(), own| {
             visit(&mut lock(&own[0]))
         });
-        // Discard the results of abandoned searches, because they depend on the timing of threads.
+        // If a livelock interrupted the safety searches, their progress depends on thread timing.
+        // Discard what they found in this call, so that the report is deterministic.
         for search in self
             .0
             .iter_mut()
@@ -213,8 +218,11 @@ impl Searches {
         }
     }
 
-    /// Checks `properties` from one state at stabilisation, including its messages. `open` marks
-    /// the leads-to properties that are already waiting for their goals.
+    /// Checks `properties` on the runs that stabilise in one given state. `tuple` holds the actors'
+    /// states and the history, and `network` holds the messages in flight.
+    ///
+    /// `open` marks each property "P leads to Q" for which P has occurred and Q has not yet
+    /// followed.
     pub fn visit_state(
         &mut self,
         monitor: &Monitor<'_>,
@@ -261,7 +269,7 @@ impl Searches {
         Ok(())
     }
 
-    /// The leads-to properties whose trigger became false again before their goal was reached.
+    /// The properties "P leads to Q" for which P became false again before Q became true.
     pub fn dropped(&self) -> Mask {
         self.0
             .iter()
@@ -310,8 +318,9 @@ impl Searches {
                 is_abandoned: None,
             };
             let found = match timers {
-                // The report shows the run with the longest wait for the goal. The searches are
-                // sorted by descending wait, so only the first one needs to build that run.
+                // If a liveness property holds, the report shows the run that takes longest to
+                // satisfy it. The sort above puts the search with that run first, so the other
+                // searches need not build a run.
                 Timers::Timed(timed) => {
                     timed.finding(&mut context, property, is_complete && first.is_none())
                 }
