@@ -1,9 +1,10 @@
 //! Runs a model's actors over UDP, with [`stateright::actor::spawn`].
 //!
 //! A datagram is one [`Message`] as JSON. Each process keeps its records in the file
-//! `IP:PORT.storage` in the current directory. These files survive a kill, but are not synced, and
-//! the network is not authenticated, so this is for experiments. `quorate cluster` runs durable
-//! nodes.
+//! `IP:PORT.storage` in the current directory.
+//!
+//! This module is only for experiments. The files survive a killed process, but are not synced to
+//! disk, and the network is not authenticated. For durable storage, use `quorate cluster`.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
@@ -24,7 +25,7 @@ const CLIENTS_MAX: usize = 64;
 pub struct Cluster {
     /// The name and the address of each process.
     pub processes: Vec<(String, SocketAddrV4)>,
-    /// The requests of the model's client, each with the index of its receiver.
+    /// The requests that a client should send, as (receiver's index in `processes`, JSON message).
     pub requests: Vec<(usize, String)>,
     /// These sockets reserve the addresses until the processes start.
     sockets: Vec<UdpSocket>,
@@ -62,7 +63,8 @@ impl Cluster {
             )
         });
         let actors = actors.collect_vec();
-        // Sort by descending id, so that two-phase commit's coordinator gets its requests last.
+        // In two-phase commit, the participants must get their work before the coordinator is asked
+        // to commit. The coordinator has the lowest id, so sort by descending receiver id.
         let requests = model.init_network.iter_deliverable();
         let requests = requests.sorted_by_key(|it| (std::cmp::Reverse(it.dst), it.msg));
         let json = |message| serde_json::to_string(message).expect("messages are plain data");

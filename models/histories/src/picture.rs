@@ -9,7 +9,6 @@ use crate::text::{abridged, escaped};
 /// A label with more characters than this has its middle omitted.
 const LABEL_MAX: usize = 100;
 
-/// Copies `operations`, shortening their labels and escaping control characters.
 fn printable(operations: &[ToldOperation]) -> Vec<ToldOperation> {
     let printable = operations.iter().map(|operation| ToldOperation {
         process: abridged(&operation.process, LABEL_MAX),

@@ -45,13 +45,13 @@ impl Evaluator {
     /// Creates an evaluator in which each sort in `fixed` has exactly the listed elements.
     ///
     /// Every other sort is unbounded. A quantifier over such a sort covers the elements that occur
-    /// in the state or in the action's arguments, plus one fresh element. If the sort is ordered,
-    /// the quantifier also covers all smaller elements.
+    /// in the state or in the action's arguments, plus one fresh element that is larger than those.
+    /// If the sort is ordered, the quantifier covers every element from 0 to the fresh one.
     ///
     /// # Panics
     ///
-    /// If a sort of sets, such as quorums, is not in `fixed`. The sort of their members must be
-    /// there too.
+    /// If the elements of a sort are sets, and `fixed` lacks that sort or the sort of the sets'
+    /// members. For example, if quorums are sets of nodes, `fixed` must list quorums and nodes.
     pub fn new(specification: Specification, fixed: &[(&str, Vec<Element>)]) -> Self {
         let mut by_sort = vec![None; specification.sorts.len()];
         for (name, elements) in fixed {
@@ -131,7 +131,8 @@ impl Evaluator {
         Ok(())
     }
 
-    /// Formats an action whose trailing arguments may be omitted. `element` formats one argument.
+    /// Formats `action` with its `arguments`. There may be fewer arguments than the action has
+    /// parameters. `element` formats one argument, given the name of its sort and its value.
     pub fn describe(
         &self,
         action: &str,
@@ -223,7 +224,6 @@ impl Evaluator {
     }
 }
 
-/// An assignment of values to variables, for evaluating formulas in `state`.
 struct Valuation<'a> {
     specification: &'a Specification,
     state: &'a State,

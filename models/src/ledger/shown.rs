@@ -1,4 +1,5 @@
-//! Shows a process's commit state, transfers, balances and changes in the Explorer.
+//! Describes a ledger process for the Explorer: its state in the commit protocol, its transfers,
+//! its account balances, and the pending changes to those balances.
 
 use itertools::Itertools;
 use quorate::ledger::{Change, Role, State};

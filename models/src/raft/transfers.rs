@@ -10,7 +10,7 @@ use crate::presentation::properties;
 use crate::system::{Action, Timers};
 
 properties! {
-    /// A leader does not reject proposals forever because of a transfer.
+    /// A leader rejects proposals during a leadership transfer, so every transfer must end.
     pub ENDS = "a transfer ends: with another leader, or the leader takes proposals again",
         title "Every leadership transfer eventually ends (accurate timers)";
     /// Without crashes and partitions, a transfer succeeds even if a message is lost.
@@ -22,7 +22,8 @@ properties! {
         title "The target of a leadership transfer starts an election";
 }
 
-/// Returns `HAPPENS`, plus `SUCCEEDS` if success is guaranteed. Empty if transfers are disabled.
+/// The properties that a leadership transfer can happen, and that every transfer succeeds. The
+/// second is included only if `parameters` guarantee success.
 pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     if parameters.transfers == 0 {
         return Vec::new();
@@ -39,7 +40,8 @@ pub fn safety<P: AnyRaft>(parameters: &Parameters) -> Vec<Property<Model<P>>> {
     [happens].into_iter().chain(succeeds).collect()
 }
 
-/// Returns `ENDS` if transfers are enabled and the timers eventually become accurate.
+/// The property that every leadership transfer ends. `None` unless transfers are enabled and the
+/// timers eventually become accurate.
 pub fn liveness<P: AnyRaft>(parameters: &Parameters) -> Option<Property<Model<P>>> {
     let environment = &parameters.environment;
     let is_accurate = environment.timers == Timers::Accurate;
@@ -73,8 +75,8 @@ fn a_server_takes_over<P: AnyRaft>(
     })
 }
 
-/// Checks that a step shows no sign of a failed transfer. A leader must not abandon a transfer, and
-/// no election timer may fire once the first leader has been elected.
+/// Returns false if the step shows that a leadership transfer failed: either a leader abandons its
+/// transfer, or an election timer fires after the first leader was elected.
 fn is_handed_over<P: AnyRaft>(
     _: &Model<P>,
     state: &ModelState<P>,

@@ -163,13 +163,15 @@ pub const OBJECTS: [(&str, &str, Technique, &str); 22] = [
     ),
 ];
 
-/// The title of the object called `name`. Other names, such as a mutant's, are returned unchanged.
+/// Looks up the display title for `name` in `OBJECTS`. Returns `name` itself if it is not listed
+/// there, as with the name of a mutant.
 pub fn title(name: &str) -> &str {
     let object = OBJECTS.into_iter().find(|object| object.0 == name);
     object.map_or(name, |object| object.1)
 }
 
-/// The network and timing assumptions under which the objects of one table are checked.
+/// An environment in which the replicated objects are checked: a set of network and timing
+/// assumptions. Each environment has its own table of results.
 pub struct Surroundings {
     /// The environment's name in the JSON output.
     pub name: &'static str,
@@ -177,7 +179,7 @@ pub struct Surroundings {
     pub heading: &'static str,
     /// The flags that select the environment.
     pub flags: &'static str,
-    /// Extra bounds for log-based objects, whose state spaces are larger.
+    /// Extra flags that bound the objects built on a replicated log, which have more states.
     pub of_logs: &'static str,
     /// An extra workload for the Raft log with local reads. It uses two registers, because
     /// sequential consistency can hold for each register and still fail for the pair.
@@ -221,8 +223,9 @@ pub const ENVIRONMENTS: [Surroundings; 4] = [
     },
 ];
 
-/// The indices in `ENVIRONMENTS` of the asynchronous network and the permanent partition.
+/// The index in `ENVIRONMENTS` of the asynchronous network.
 pub const ASYNCHRONOUS: usize = 1;
+/// The index in `ENVIRONMENTS` of the permanent partition.
 pub const CUT: usize = 2;
 
 /// The results for one object.
@@ -232,8 +235,12 @@ pub struct Checked<'a> {
     pub report: &'a CheckReport,
 }
 
-/// Tabulates the guarantees of `model`'s replicated objects in an asynchronous network. Skips
-/// objects that have no report in `reports`. `delays` counts the message delays of an instance.
+/// Builds a table of the guarantees that `model`'s replicated objects provide in an asynchronous
+/// network. Each object is an instance of the model, and gets a row if it has a report in
+/// `reports`.
+///
+/// `delays` takes the name of an instance, and returns its read and write latency in message
+/// delays.
 pub fn of_model(
     model: &str,
     reports: &[CheckReport],
@@ -258,6 +265,7 @@ pub fn of_model(
 }
 
 /// Returns the strongest satisfied consistency models if `holds`, else the weakest violated ones.
+/// `follows(a, b)` must say whether the verdict on model `a` follows from the verdict on model `b`.
 fn extremes(
     report: &CheckReport,
     holds: bool,
@@ -316,8 +324,11 @@ pub fn property(report: &CheckReport, promise: Promise) -> Option<&PropertyRepor
     properties.find(|property| property.name == promise.name())
 }
 
-/// True if the search showed that the guarantee `promise` holds. A consistency model is never
-/// inferred from a stronger one, because the weaker one may be undefined for this type of object.
+/// True if the search showed that the guarantee `promise` holds.
+///
+/// Availability also counts as shown if every request is answered at once. In contrast, a strong
+/// consistency model does not count as evidence for a weaker one, because the weaker model may be
+/// undefined for the data type that was checked.
 pub fn is_kept(report: &CheckReport, promise: Promise) -> bool {
     let holds = |promise| property(report, promise).is_some_and(|claim| claim.holds == Some(true));
     holds(promise) || promise == Promise::Available && holds(Promise::AtOnce)

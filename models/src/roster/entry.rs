@@ -19,7 +19,7 @@ use crate::presentation::{self, Bounds, Group, Sizes, Titles, count};
 
 static INSTANCES: Instances<Parameters> = Instances::of(include_str!("instances.txt"));
 
-/// The models of membership changes that operators request on a running cluster.
+/// Declares the `roster` model, in which operators change the membership of a running cluster.
 #[derive(Clone, Copy, Debug)]
 pub struct RosterEntry;
 

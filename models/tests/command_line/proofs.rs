@@ -1,4 +1,5 @@
-//! Tests the commands `prove` and `refinement`. Only `.ci/run` runs the tests that need z3.
+//! Tests the commands `prove` and `refinement`. A plain `cargo test` ignores the tests that need
+//! z3. The CI script `.ci/run` runs them.
 
 use std::path::Path;
 use std::process::Command;

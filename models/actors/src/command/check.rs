@@ -47,10 +47,10 @@ pub fn print_json(report: &Report) {
 #[derive(Args)]
 #[command(next_help_heading = "Search")]
 pub struct Search {
-    /// Stateright's engines check only the properties of states, and finish only small sizes
+    /// Stateright's engines check only state properties, and suit only small models
     #[arg(long, global = true, value_enum, default_value = "quorate")]
     engine: Engine,
-    /// `full` visits every state with its messages, and finishes only small sizes
+    /// `full` skips no state, and suits only small models
     #[arg(long, global = true, default_value = "subsumption", value_parser = ["subsumption", "full"])]
     search: String,
     /// Check only safety properties and witnesses
@@ -102,7 +102,8 @@ impl Search {
         model.clone().with_early_safety(self.early_safety)
     }
 
-    /// True if the flags request a non-default search, or details that the summary omits.
+    /// The default command prints one summary line per check. Returns true if the flags need the
+    /// full report instead, because they change the search or ask for more detail.
     pub fn is_special(&self) -> bool {
         self.selects() || self.worst_run || self.engine != Engine::Quorate || self.search == "full"
     }
@@ -111,7 +112,6 @@ impl Search {
         self.safety || !self.property.is_empty()
     }
 
-    /// The properties that the chosen engine can check. `--safety` excludes liveness properties.
     fn checkable(&self, model: &Model) -> Result<Vec<&'static str>, String> {
         let check = model.check().map_err(|error| error.0)?;
         let all = check.exhibit(None).claims().into_iter();
@@ -186,7 +186,6 @@ pub fn run(models: &[Model], search: &Search) -> Result<Outcome, String> {
     Ok(conclude(search, ASSUMPTIONS, outcome, has_stopped))
 }
 
-/// Prints the command's closing lines, and returns its overall outcome.
 pub fn conclude(
     search: &Search,
     assumptions: &str,
@@ -360,7 +359,8 @@ pub fn print_report(model: &Model, report: &Report, is_alone: bool) {
     for line in &report.restrictions {
         paragraph(&format!("  assumption  {line}"));
     }
-    // A search that stops early reports no restrictions, so print this assumption separately.
+    // `restrictions` normally says which timers start only at stabilisation. That list is empty if
+    // the search stopped early, so take the timers from the parameters in that case.
     let postponed = report.parameters["postponed_timers"].as_str();
     if let Some(timers) = postponed.filter(|_| report.restrictions.is_empty()) {
         paragraph(&format!("  assumption  {timers} start at stabilisation"));
@@ -417,8 +417,9 @@ fn print_verdict(
             } else {
                 run.narrated()
             };
-            // Explain expected violations and missed deadlines. Other violations are evident from
-            // the run's final state.
+            // An unexpected violation is printed with the run's final state, which shows what went
+            // wrong. An expected violation is printed without states, and a missed deadline is not
+            // visible in a state, so these two cases also need `reason`.
             let is_late = kind(property.kind) == "liveness" && run.cycle.is_none();
             let facts = property.reason.iter().take(if is_expected || is_late {
                 usize::MAX

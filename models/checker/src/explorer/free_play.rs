@@ -58,7 +58,7 @@ impl Free {
         Ok((Opened { about, exhibit }, Self { selection, play }))
     }
 
-    /// True if free play sets `flag` to lift a bound, so that the user cannot change the flag.
+    /// True if free play sets `flag` itself. The user cannot change such a flag.
     pub fn fixes(&self, flag: &str) -> bool {
         pairs(&self.play.fixed).any(|(fixed, _)| fixed == flag)
     }
@@ -81,7 +81,6 @@ pub struct WindowState {
 }
 
 impl Exhibit {
-    /// Returns the states of the partial run `part`, without the first `skipped` states.
     pub(super) fn window(&self, part: &Run<ErasedModel>, skipped: usize) -> Vec<WindowState> {
         let arrivals = steps(part).map(|(from, action, _)| Some((from, action)));
         let arrivals = [None].into_iter().chain(arrivals);

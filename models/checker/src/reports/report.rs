@@ -166,8 +166,8 @@ pub struct PropertyReport {
     pub vacuous: bool,
     /// A run that violates the property.
     pub counterexample: Option<RunReport>,
-    /// Explains why the property is violated or undecided. If the property holds, gives the bounds
-    /// within which it holds.
+    /// Lines that explain the verdict. They say why the property is violated or undecided, or they
+    /// qualify a property that holds, as in "within 300 ms of stabilisation".
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
     /// The counterexample's URL. It assumes that the Explorer serves this instance at the default
@@ -181,8 +181,10 @@ impl PropertyReport {
         Subsumption::NAMES.contains(&self.name)
     }
 
-    /// True if the verdict is vacuous and is not a reduction's soundness check. A vacuous soundness
-    /// check is harmless, because it means that the reduction removed nothing.
+    /// True if the property holds only vacuously, and should therefore fail the check.
+    ///
+    /// The exception is a property that checks the soundness of a state-space reduction. There, a
+    /// vacuous verdict is harmless: it means that the reduction removed nothing.
     pub(crate) fn is_worthless(&self) -> bool {
         self.vacuous && self.kind != "reduction"
     }
@@ -216,7 +218,8 @@ pub struct MutantReport {
     pub complete: bool,
     /// The shortest counterexample.
     pub counterexample: Option<RunReport>,
-    /// Extra lines that explain the violation, or explain why no violation can be found.
+    /// Lines that explain the result, such as details of the violation, or why the search was
+    /// inconclusive.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub reason: Vec<String>,
     /// The counterexample's URL. It assumes that the Explorer serves the mutant at the default
@@ -237,7 +240,7 @@ pub struct AddedTable {
     pub rows: Vec<Vec<Cell>>,
     /// A note below the table.
     pub footing: Option<&'static str>,
-    /// The table's data as serialised JSON objects. Each is printed on its own line.
+    /// The table's data as serialised JSON objects. `--format json` prints one object per line.
     pub objects: Vec<String>,
     /// Whether all searches behind the table were exhaustive.
     pub is_complete: bool,
@@ -289,8 +292,10 @@ impl Outcome {
 }
 
 impl CheckReport {
-    /// Records that the search used subsumption, as an extra entry in `properties`. `tuples` is the
-    /// number of distinct states when messages are ignored.
+    /// Adds an entry to `properties` which says that the search used subsumption. Such a search
+    /// skips a state if another state differs only by having more messages in flight.
+    ///
+    /// The methods `tuples` and `is_merged` describe the two arguments, and return them later.
     #[doc(hidden)]
     pub fn note_subsumption(&mut self, tuples: usize, is_merged: bool) {
         let (name, reason) = Subsumption { tuples, is_merged }.verdict();
@@ -315,8 +320,11 @@ impl CheckReport {
         Stop::of_released(self.stopped.as_deref()?)
     }
 
-    /// The number of distinct states when messages are ignored, or `None` without subsumption. With
-    /// subsumption, [`States::unique`] counts only the states that no other state subsumes.
+    /// The number of distinct states if the messages in flight are ignored. `None` unless the
+    /// search used subsumption.
+    ///
+    /// Subsumption drops a state if another state differs only by having more messages in flight.
+    /// [`States::unique`] does not count the dropped states.
     pub fn tuples(&self) -> Option<usize> {
         self.subsumption().map(|it| it.tuples)
     }

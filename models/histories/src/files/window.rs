@@ -12,8 +12,9 @@ const EVENT_MAX: usize = 64 << 20;
 /// The maximum number of bytes that one read adds to the window.
 const CHUNK: usize = 64 << 10;
 
-/// While an incomplete event has fewer bytes than this, it is reparsed after every read. An error
-/// in a live stream is therefore reported promptly.
+/// If an incomplete event has fewer bytes than this, the parser retries after every read, so that
+/// an error in a live stream is reported promptly. For a longer event, the parser retries only when
+/// the buffered text has doubled.
 const SHORT: usize = 4 << 10;
 
 /// Concatenated files can have a byte order mark between two events.
@@ -60,7 +61,8 @@ impl<'a> Window<'a> {
         self.line
     }
 
-    /// The current position. It has a column only if the previous event is on the same line.
+    /// The current position in the file. `previous_line` is the line of the previous event. The
+    /// column is included only if it is needed to distinguish two events on the same line.
     pub fn place(&self, previous_line: u32) -> Place {
         let column = u32::try_from(self.column + 1).ok();
         let line = u32::try_from(self.line).unwrap_or(u32::MAX);
@@ -73,7 +75,7 @@ impl<'a> Window<'a> {
 
     pub fn advance(&mut self, length: usize) {
         let mut passed = &self.buffer.as_bytes()[self.parsed..self.parsed + length];
-        // `contains` and `skip_until` use the standard library's fast byte search.
+        // Find newlines with `contains` and `skip_until`, which are faster than a loop over bytes.
         while passed.contains(&b'\n') {
             passed.skip_until(b'\n').ok();
             self.line += 1;
@@ -106,8 +108,10 @@ impl<'a> Window<'a> {
         }
     }
 
-    /// Reads more input. The caller then reparses an incomplete event from its start. To keep the
-    /// total parsing time linear, each call doubles the buffer if the event is long.
+    /// Reads more input, for when the buffer ends in the middle of an event.
+    ///
+    /// The caller then parses that event again from its start, so many small reads would take
+    /// quadratic time. For a long event, this method therefore reads until the buffer has doubled.
     pub fn grow(&mut self) -> Result<(), FileError> {
         self.buffer.drain(..self.parsed);
         self.parsed = 0;

@@ -1,4 +1,4 @@
-//! Step properties of an acceptor's votes, `Promise` messages and disk writes.
+//! Checks the votes, `Promise` messages and disk writes in each step of an acceptor.
 
 use quorate::multi_paxos::{Ballot, Durable, Log, Message, MultiPaxos, Slot};
 use quorate::protocol::{DiskState, Effect, Input, Protocol};
@@ -59,8 +59,11 @@ pub(super) fn keeps_votes(step: &Step<'_>) -> bool {
         && log.last() >= old.last()
 }
 
-/// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`. This uses the
-/// log's commit index, not the volatile one, because acknowledgements must survive a restart.
+/// True if `log` has a vote with `ballot` in every uncommitted slot up to `through`.
+///
+/// An `Accepted` message makes this claim, and the claim must remain true after a restart. A slot
+/// therefore counts as committed only if the commit index on disk covers it. The commit index in
+/// memory may be higher.
 fn covers(log: &Log<u8>, through: Slot, ballot: Ballot) -> bool {
     has_run(log, log.committed(), through, ballot)
 }
@@ -124,8 +127,9 @@ pub(super) fn forces_first(step: &Step<'_>, paxos: &MultiPaxos<Register>) -> boo
         }
         true
     });
-    // A server may write its own snapshot lazily once a leader is known, because no candidate will
-    // ask for it in this ballot.
+    // A server that takes a snapshot must normally force it to disk, because a candidate may fetch
+    // the snapshot. If the server knows a leader, the current ballot has no candidate, so an
+    // unforced write is enough.
     let may_be_lazy =
         matches!(step.input, Input::Submit(_)) && after.leader(step.process).is_some();
     let stored = if may_be_lazy { &written } else { &forced };

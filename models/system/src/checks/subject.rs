@@ -1,4 +1,5 @@
-//! Adapts a model and its properties to the search on interned ids. [`explore`] is the entry point.
+//! Connects a typed model and its properties to the search, which represents each state as a vector
+//! of integer ids. [`explore`] is the entry point.
 
 use std::ptr::fn_addr_eq;
 
@@ -79,9 +80,9 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> sealed::Sealed for Quot
 /// A version of [`quorate_checker::explore()`] for `System` models that is several times as fast.
 /// The results are the same, except that step properties are also checked on stuttering steps.
 ///
-/// For a model that uses [`settle`](crate::settle), the search may skip subsumed states. A state is
-/// subsumed if a stored state is identical except that it has more messages in flight. Liveness is
-/// checked from every stored state.
+/// If the model's liveness check was set up with [`settle`](crate::settle), the search may use
+/// subsumption: it skips a state if a stored state differs only by having more messages in flight.
+/// Liveness is checked from every stored state.
 ///
 /// # Panics
 ///
@@ -133,7 +134,6 @@ pub(crate) fn explore_ids<'a>(
     }
 }
 
-/// A model with its properties and fairness assumptions.
 pub(crate) struct Typed<'a, M: Searchable> {
     model: &'a M,
     properties: &'a [Property<M>],
@@ -184,8 +184,9 @@ impl<M: Searchable + Sync> Subject for Typed<'_, M> {
         self.model.system().initial_ids()
     }
 
-    /// Recognises a built-in reduction by the address of the model's canonicalisation function. The
-    /// caches of a built-in reduction would be invalid for any other function.
+    /// The search has fast, cached versions of the built-in canonicalisation functions. A cached
+    /// version is valid only if the model uses exactly that built-in function, so this method
+    /// compares function addresses.
     fn reduction(&self) -> Reduction {
         let (system, Some(form)) = (self.model.system(), self.model.canonical_form()) else {
             return Reduction::None;

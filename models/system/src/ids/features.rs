@@ -22,9 +22,9 @@ pub fn are_exercised_together(
     signs: &[Sign],
     states_max: usize,
 ) -> Option<bool> {
-    // Caches the features that each step exercises. The key includes the acting process's state
-    // even if the step does not change it. For example, that state decides whether a Raft server
-    // grants a pre-vote.
+    // Caches the features that each step exercises. They can depend on the acting process's state
+    // even if the step does not change that state, so the key always includes the state. For
+    // example, a Raft server grants or refuses a pre-vote depending on its state.
     let mut known = HashMap::new();
     let model = claimed(subject).model;
     let environment = &subject.system().tables.environment;
@@ -35,8 +35,8 @@ pub fn are_exercised_together(
     );
     let found = occur_together(&model, signs.len(), states_max, &mut |from, action, to| {
         let (from, to) = (&from.ids, &to.ids);
-        // Stabilise only after the fault budget is used up. Otherwise fault-free runs would swamp
-        // the search.
+        // No fault occurs after stabilisation, so runs that stabilise early would swamp the search
+        // with fault-free steps. Allow stabilisation only once all permitted faults have occurred.
         let used = Counters::read(from);
         if *action == Action::Stabilise && (used.crashes, used.drops, used.partitions) != budget {
             return None;
@@ -53,8 +53,8 @@ pub fn are_exercised_together(
             .or_insert_with(|| of_process(subject, signs, (from, *action), changed));
         Some(of_process | of_network(subject, signs, from, *action))
     });
-    // This search skips some ways to stabilise. If the model stabilises, finding no run is
-    // therefore inconclusive.
+    // The search skipped the runs that stabilise before all permitted faults have occurred. So if
+    // the model can stabilise, finding no run does not prove that none exists.
     found.filter(|is_found| *is_found || !environment.stabilises)
 }
 

@@ -13,7 +13,8 @@ use crate::search::actors::ids::network::{HISTORY, LOCALS};
 use crate::search::actors::ids::table::Id;
 use crate::search::actors::ids::{Cache, Event, Input, Outcome, Part, at, locals};
 
-/// The search gives up if steps that only send messages add more than this many to one state.
+/// Some steps send messages and change nothing else. The search gives up if such steps add more
+/// than this many messages to the network of one state.
 const ANSWERS_MAX: u32 = 4096;
 
 /// The index of a [`Step`] in its [`Space`].
@@ -29,7 +30,8 @@ pub struct Step {
 /// The transition relation that a search explores.
 pub trait Space {
     fn cache(&mut self) -> &mut Cache;
-    /// The steps from `local` that receive `envelope`. `None` selects steps that receive nothing.
+    /// The steps that an actor in state `local` can take when it receives `envelope`. If `envelope`
+    /// is `None`, returns the steps that need no message, such as timeouts.
     fn steps(&mut self, local: Id, envelope: Option<Id>) -> Range<StepId>;
     fn step(&self, id: StepId) -> &Step;
     /// The possible values of the history variable after step `id`.
@@ -38,7 +40,7 @@ pub trait Space {
     fn forgets(&mut self, local: Id, envelope: Id) -> bool;
 }
 
-/// A step that changes a local state or the history, instead of only sending messages.
+/// A step that changes the state of an actor or the model's history variable.
 #[derive(Clone, Copy)]
 pub struct Move {
     pub step: StepId,
@@ -52,7 +54,8 @@ pub struct Move {
 /// The steps that an actor can take with a given local state, history and inbox.
 #[derive(Clone)]
 struct EnabledMoves {
-    /// The messages sent by steps that have no other effect, as an index into `Moves::sets`.
+    /// Some steps send messages and change nothing else. This is the set of all messages that those
+    /// steps send, as an index into `Moves::sets`.
     answers: u32,
     moves: Range<u32>,
 }
@@ -64,7 +67,8 @@ pub struct Moves {
     /// The envelope for each slot (bit position) of a message set.
     pub envelopes: Vec<Id>,
     slots: HashMap<Id, Slot>,
-    /// Caches where each permutation moves each message's bit: `images[permutation][bit]`.
+    /// A cache for symmetry reduction. Permuting the actor ids turns the message in `slot` into the
+    /// message in `images[permutation][slot]`.
     images: Vec<Vec<Option<Slot>>>,
     /// The set of messages addressed to each actor.
     inboxes: Vec<Vec<u32>>,
@@ -89,8 +93,8 @@ impl Moves {
         }
     }
 
-    /// Returns the envelope's bit position in message sets. A new envelope gets the next free bit.
-    /// Returns `None` if the receiver does not exist and `keeps_all` is false.
+    /// A set of messages is a bit set. Returns the position of the bit for `envelope`, or `None` if
+    /// the search discards the envelope because its receiver does not exist.
     fn slot(&mut self, cache: &Cache, envelope: Id) -> Option<Slot> {
         let inbox = self.inboxes.get_mut(cache.model.link(envelope).1);
         let is_kept = self.keeps_all || inbox.is_some();
@@ -171,8 +175,9 @@ impl Moves {
                     *self.sent.entry(step).or_insert(self.sets.intern(&set))
                 });
                 let Step { outcome, event, .. } = space.step(step);
-                // Skip a step with the same result as an earlier one, but only if it is a delivery
-                // that decides no property. The report needs all other steps.
+                // If several steps have the same result, the search needs only the first. The
+                // report needs the others too, except for deliveries that violate no property. Only
+                // those deliveries are therefore skipped as duplicates.
                 let is_plain = matches!(event.1, Input::Deliver(_)) && outcome.violated == 0;
                 let local = outcome.local;
                 for history in space.histories(before, step) {
@@ -207,8 +212,10 @@ impl Moves {
         obsolete.for_each(|it| bits::remove_all(network, it));
     }
 
-    /// Applies the steps that only send messages, until `network` stops growing. `tuple` is the
-    /// rest of the state. Returns `false` if `network` gains more than `ANSWERS_MAX` messages.
+    /// Some steps send messages and change nothing else. Applies those steps until `network` stops
+    /// growing. `tuple` holds the actors' states and the history variable.
+    ///
+    /// Gives up and returns `false` if `network` gains more than `ANSWERS_MAX` messages.
     pub fn close(&mut self, space: &mut dyn Space, tuple: &[Id], network: &mut Vec<u32>) -> bool {
         let messages_max = bits::count(network) + ANSWERS_MAX;
         while bits::count(network) <= messages_max {
@@ -228,8 +235,9 @@ impl Moves {
         false
     }
 
-    /// Fills `moves` with the steps that change a local state or the history. Call `close` on
-    /// `network` first.
+    /// Fills `moves` with the enabled steps that change an actor's state or the history variable.
+    /// Steps that only send messages are not listed, so the caller must first apply them to
+    /// `network` with `Self::close`.
     pub fn list(
         &mut self,
         space: &mut dyn Space,

@@ -1,8 +1,10 @@
 //! Represents the model's values as ids.
 //!
 //! Millions of states share a few thousand local states, envelopes and histories. Values that are
-//! equal under `==` get the same id. The searches call the model only through a [`Cache`], so they
-//! are compiled once for all models.
+//! equal under `==` get the same id.
+//!
+//! The searches call the model only through a [`Cache`], which hides the model's types behind ids.
+//! The search code is therefore not generic, and is compiled once for all models.
 
 use std::sync::{Arc, Mutex};
 
@@ -42,7 +44,6 @@ struct Steps {
     outcomes: HashSet<Arc<Outcome>>,
 }
 
-/// Returns the element at `index`. If `list` is too short, it is first padded with defaults.
 #[inline]
 pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
     if list.len() <= index as usize {
@@ -51,7 +52,8 @@ pub fn at<T: Default>(list: &mut Vec<T>, index: u32) -> &mut T {
     &mut list[index as usize]
 }
 
-/// One thread's cache of calls to the model. Checks that new results respect the declared symmetry.
+/// One thread's cache of calls to the model. On a miss, the cache also repeats the call with
+/// permuted actor ids, to check that the model has the symmetry that the user declared.
 pub struct Cache {
     pub model: Box<dyn IdModel>,
     pub group: Arc<Group>,
@@ -78,8 +80,8 @@ impl Cache {
         }
     }
 
-    /// Returns a cache for another thread. Both caches share the interned values. The new cache
-    /// evaluates state clauses only for the `wanted` properties.
+    /// Returns a cache for another thread. Both caches share the interned values. When the new
+    /// cache checks a state, it evaluates only the properties in `wanted`.
     pub fn fork(&self, wanted: Mask) -> Self {
         Self {
             model: self.model.fork(),
@@ -140,8 +142,9 @@ impl Cache {
             has_changed |= after != before;
             after
         });
-        // Check symmetry: the permuted step must produce the permuted history. This can fail if two
-        // interchangeable actors send their messages in different orders.
+        // Check symmetry by repeating the step with permuted actor ids. The resulting history must
+        // equal `next` under the same permutation. The two can differ if interchangeable actors
+        // send their messages in different orders.
         for by in self
             .group
             .others()

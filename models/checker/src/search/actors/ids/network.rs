@@ -1,8 +1,8 @@
 //! Defines the layout of a state, and implements Stateright's three networks on interned values.
 //!
-//! A state lists the history variable, the last delivered envelope, each actor's local state, and
-//! the envelopes in flight. The envelopes are sorted by `sort_key`. In an ordered network, the
-//! key is the link, and each link is FIFO. In the other networks, the key is the envelope's hash.
+//! A state is a list of ids: the history variable, the last delivered envelope, each actor's local
+//! state, and the envelopes in flight. An ordered network sorts the envelopes by link, and keeps
+//! each link in FIFO order. The other networks sort the envelopes by hash.
 
 use std::hash::Hash;
 
@@ -11,7 +11,8 @@ use stateright::actor::Network;
 use super::table::Id;
 
 pub const HISTORY: usize = 0;
-/// The index of the last delivered envelope, which only a duplicating network records.
+/// A state is a list of ids, and this position in the list holds the last delivered envelope. Only
+/// a duplicating network records that envelope.
 pub const LAST_DELIVERED: usize = 1;
 pub const LOCALS: usize = 2;
 pub const NONE: Id = Id::MAX;
@@ -42,7 +43,6 @@ impl Kind {
         }
     }
 
-    /// Delivers the envelope at position `at` of `state`.
     #[inline]
     pub fn deliver(self, state: &mut Vec<Id>, at: usize) {
         match self {

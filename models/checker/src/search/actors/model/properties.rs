@@ -16,13 +16,15 @@ use crate::search::actors::model::types::{Action, CheckableActor, History};
 use crate::search::distinct::{Distinct, lock};
 use crate::search::fingerprint::fingerprint;
 
-/// The name of a property added to every liveness check. Reports list it only if it is violated.
+/// After stabilisation, timers fire only while no message is in flight, so actors that answer each
+/// other forever would block all timers. Every liveness check includes a property with this name to
+/// detect that case. Reports list the property only if it is violated.
 pub const DELIVERIES_END: &str = "after stabilisation, deliveries end and the next timer can fire";
 
 const ROUNDS: &str =
     "timeouts after stabilisation, in rounds and only while no message is in flight";
 
-/// A trigger and the goal that must follow it. A leads-to property has one or more obligations.
+/// A requirement that whenever `trigger` holds, `goal` holds then or later.
 #[derive_where(Clone)]
 pub struct Obligation<A: CheckableActor, C, H: History> {
     /// `None` if the obligation is triggered only once, in the initial state.
@@ -48,8 +50,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
 }
 
 impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C, H> {
-    /// Registers the (trigger, goal) pairs in `added`, and returns a leads-to condition: whenever
-    /// `applies` holds and a trigger still awaits its goal, that goal must eventually hold.
+    /// Makes the model track the (trigger, goal) pairs in `added`. A pair is pending from when its
+    /// trigger holds until its goal holds.
+    ///
+    /// Returns this liveness condition: if a pair is pending in a state that satisfies `applies`,
+    /// then the pair's goal eventually holds.
     fn obliged(
         &mut self,
         added: Vec<Obligation<A, C, H>>,
@@ -64,7 +69,6 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         )
     }
 
-    /// Registers `liveness`, and converts it to a `Property`.
     #[track_caller]
     pub(crate) fn add(&mut self, liveness: Liveness<A>) -> Property<Self> {
         let Liveness {
@@ -122,9 +126,14 @@ impl<A: CheckableActor, C: 'static, H: History + 'static> PartialSynchrony<A, C,
         }
     }
 
-    /// Converts a property of the `ActorModel`. Safety checks stop at stabilisation, except for the
-    /// properties in [`Self::throughout`]. Liveness checks cover only the runs that stabilise with
-    /// all actors up and with no periodic client (see `Liveness`).
+    /// Converts a property of the wrapped `ActorModel` into a property of this model.
+    ///
+    /// A safety property is checked only before stabilisation, unless it is listed in
+    /// [`Self::throughout`].
+    ///
+    /// A liveness property is checked only on runs that stabilise with all actors up. Another
+    /// property may add a client that keeps resending requests (`Liveness::with_client`). Runs with
+    /// such a client are excluded too.
     pub(crate) fn lift(&mut self, property: &Property<ActorModel<A, C, H>>) -> Property<Self> {
         let on_state = |holds: OnState<ActorModel<A, C, H>>| -> OnState<Self> {
             Arc::new(move |model, state| holds(&model.model, &state.actors))

@@ -2,8 +2,11 @@
 //!
 //! An edge is *due* if a run that takes it is waiting for the goal. A cycle with a due edge is a
 //! violation. Without such a cycle, the longest path to a due edge gives the worst-case time
-//! (unbounded if the path can include a cycle). A leads-to property is timed from its trigger to
-//! its goal. Edges outside that interval are cut, and their targets become new search roots.
+//! (unbounded if the path can include a cycle).
+//!
+//! For a leads-to property, only the time from the trigger to the goal counts. The search therefore
+//! extends a path only while the run keeps waiting for the goal. After any other edge, a new
+//! depth-first search starts from the edge's target, at time 0.
 
 use std::collections::VecDeque;
 use std::collections::hash_map::Entry;
@@ -18,10 +21,12 @@ use crate::search::actors::ids::at;
 use crate::search::synchronous::Node;
 use crate::search::synchronous::tarjan::{Component, Digraph, Tarjan};
 
-/// The maximum number of timeouts in a counterexample to a deadline. Scales with the memory limit.
+/// The maximum number of timeouts in a counterexample that shows a missed deadline. If the memory
+/// limit is above its default, the search raises this maximum in proportion.
 const LATE_RUN_MAX: usize = 250_000;
 
-/// The worst-case time of a node from which no run ever has to wait for the goal.
+/// A special value for a node's worst-case time. It means that no run from the node has to wait for
+/// the goal.
 pub const NEVER: i64 = i64::MIN;
 pub const UNBOUNDED: i64 = i64::MAX;
 
@@ -35,20 +40,25 @@ pub struct Results {
 #[derive(Default)]
 struct Labels {
     reachability: Reachability,
-    /// Indexed by `Configuration`: true if the search has visited a node with that configuration.
+    /// Records which combinations of actor states the search has visited, regardless of the clocks.
+    /// The index is the id of the combination (a `Configuration`).
     is_entered: Vec<bool>,
-    /// For each node, the worst-case ticks to the goal, assuming that a run enters the node as late
-    /// as possible. The value is [`UNBOUNDED`] until the node's SCC is complete.
+    /// For each node, the worst-case number of ticks to the goal. A run can enter a node within a
+    /// range of times, and the ticks are counted from the end of that range. The value is
+    /// [`UNBOUNDED`] until the search has finished the node's strongly connected component.
     longest: Vec<i64>,
 }
 
 struct LivenessSearch<'a, 'b> {
     walker: Walker<'a, 'b>,
     labels: &'a mut Labels,
-    /// The roots still to visit, each with the estimated size of the states that lead to it.
+    /// The nodes from which a depth-first search must still start. Each comes with the estimated
+    /// total size of the states on the path to it. A huge total suggests an infinite state space.
     roots: VecDeque<(Node, usize)>,
-    /// For each node on the depth-first path, its latest arrival time and the estimated size of the
-    /// states before it.
+    /// Two running totals for each node on the depth-first path:
+    ///
+    /// - the worst-case number of ticks from the root to the node;
+    /// - the estimated size of all states before the node, to detect an infinite state space.
     path_totals: Vec<(i64, usize)>,
     /// A liveness counterexample, as a node and a cycle through it. The cycle is empty if the node
     /// is a dead end.
@@ -123,7 +133,6 @@ pub fn worst_run(mut walker: Walker<'_, '_>, start: Node) -> Result<Steps, Endin
     }
 }
 
-/// Returns the edges that lead to `last`. `parents` maps each key to its predecessor and edge.
 fn path_to<K: Copy + Eq + std::hash::Hash>(
     parents: &HashMap<K, Option<(K, Edge)>>,
     last: K,
