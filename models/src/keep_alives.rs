@@ -1,12 +1,11 @@
 //! Models slow links, on which a process receives keep-alives while a long message is arriving.
 //!
 //! The model sends each keep-alive as a separate message, which may be delayed or duplicated. A
-//! keep-alive may arrive even if the long message never does, as happens in a real cluster when a
-//! follower's disk is nearly full.
+//! keep-alive may arrive even if the long message never does. This also happens in a real cluster:
+//! a follower that has no disk space for a message's values handles a keep-alive in its place.
 
 use quorate::protocol::{Effect, Protocol};
 
-/// Before each `Send` of a message, inserts a `Send` of `keep_alive(message)` if that is `Some`.
 pub(crate) fn announce<P: Protocol>(
     effects: Vec<Effect<P>>,
     keep_alive: fn(&P::Message) -> Option<P::Message>,

@@ -165,7 +165,6 @@ impl Debug for History {
     }
 }
 
-/// Writes `; history: …` to `f`, unless the history is absent or empty. `shown` formats its values.
 pub(crate) fn append<V: Debug>(
     f: &mut fmt::Formatter<'_>,
     history: Option<&History>,

@@ -37,7 +37,8 @@ const NAMES: [&str; 2] = ["x", "y"];
 /// The consistency checker's work limit, which suffices for small histories.
 const BUDGET: Budget = Budget { steps: 1_000_000 };
 
-/// For each pair of models, a smallest history that the first admits and the second does not.
+/// For each pair of consistency models, a smallest history that satisfies the first model and
+/// violates the second.
 #[derive(Debug, Default)]
 pub struct Witnesses {
     found: BTreeMap<(Consistency, Consistency), Vec<ToldOperation>>,
@@ -201,8 +202,9 @@ fn tell_parts(call: &Call<Snapshots>) -> String {
 /// operation.
 type Shape = Vec<(u32, u64, u64)>;
 
-/// Calls `then` with every way to arrange `size` operations in sessions and in real time, up to
-/// renaming of sessions.
+/// Enumerates the ways in which `size` operations can be assigned to client sessions and can
+/// overlap in time. Calls `then` with each arrangement. Arrangements that differ only in the
+/// numbering of sessions count as one.
 fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
     // Extends `shape` by one time step (`phase`), and recurses. In each step, some operations
     // begin, and then some pending operations return.
@@ -217,7 +219,8 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
             .collect();
         let left = size - shape.len();
         if left == 0 {
-            // All operations have been invoked, so the pending ones return together.
+            // No further operation begins, so the order of the remaining returns does not matter.
+            // Let all pending operations return at the same time.
             let whole = shape.iter().map(|(session, invoked, returned)| {
                 (*session, *invoked, returned.unwrap_or(phase))
             });
@@ -226,8 +229,9 @@ fn timed(size: usize, then: &mut impl FnMut(&Shape)) {
         }
         let sessions = shape.iter().map(|(session, ..)| *session).max();
         let sessions = sessions.map_or(0, |most| most + 1);
-        // Choose which pending operations return before this phase. At least one must return.
-        // Otherwise this phase would be indistinguishable from the previous one.
+        // `phase` is the current time step. Choose which pending operations returned at the end of
+        // the previous step. At least one must have returned, because otherwise the two steps could
+        // be merged without changing which operations overlap.
         let ended: Vec<Vec<usize>> = match phase {
             0 => vec![Vec::new()],
             _ => open
@@ -464,14 +468,15 @@ fn by_name<S: serde::Serializer>(model: &Consistency, to: S) -> Result<S::Ok, S:
 pub enum Finding {
     /// The enumeration confirms the relation.
     Shown,
-    /// The expected distinguishing history was not found. A larger one may exist.
+    /// Some history should satisfy the first consistency model and violate the second, but none was
+    /// found within the size limits.
     Missing,
     /// A history contradicts the expected implication.
     Refuted,
 }
 
-/// Whether two models are comparable. `ConsistentPrefix` constrains only snapshot reads, so it is
-/// compared only with models that support them.
+/// `ConsistentPrefix` constrains only reads that return several registers at once. It is therefore
+/// compared only with the consistency models that support such reads.
 fn are_compared(model: Consistency, other: Consistency) -> bool {
     let has_snapshots = |model| {
         matches!(

@@ -1,4 +1,5 @@
-//! Parses each object type's functions, arguments and results, and formats them for reports.
+//! Parses the operations in a history file, and formats them for reports. Each type of object, such
+//! as a register or a queue, has its own notation.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +27,7 @@ pub trait Notation: Specification + Sized {
     /// Infers the initial value from `operations`, for use when the user gave none.
     fn inferred(self, operations: &[Call<Self>]) -> Self;
 
-    /// Converts `function` and `argument` to a request.
+    /// Builds a request from an operation's name (`function`, such as `write`) and its `argument`.
     ///
     /// # Errors
     ///
@@ -50,7 +51,8 @@ pub trait Notation: Specification + Sized {
         data: &mut Data,
     ) -> Result<Self::Response, String>;
 
-    /// The failure response if `request` is a compare-and-swap, or `None` otherwise.
+    /// If `request` is a compare-and-swap, returns the response that means "the comparison failed".
+    /// Returns `None` for any other request.
     fn refusal(&self, request: &Self::Request) -> Option<Self::Response>;
 
     /// Formats an operation for a report.
@@ -69,7 +71,6 @@ fn unknown<T>(object: &str, function: Function) -> Result<T, String> {
     ))
 }
 
-/// Rejects an initial value for an object whose initial state is fixed.
 fn without_initial(initial: Option<Datum>, object: &str) -> Result<(), String> {
     match initial {
         None => Ok(()),

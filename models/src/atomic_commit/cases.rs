@@ -15,7 +15,8 @@ pub fn epochs(environment: &Environment) -> usize {
     }
 }
 
-/// Decodes the index `case` into a transaction. Transactions are ordered by epoch, then by number.
+/// Returns the transaction at index `case` in the list of all possible transactions. The list is
+/// sorted by the coordinator's epoch, then by the transaction's number within that epoch.
 pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     let transactions = usize::from(clients.transactions);
     TransactionId {
@@ -24,14 +25,15 @@ pub fn transaction(clients: &Clients, case: usize) -> TransactionId {
     }
 }
 
-/// Decodes the index `case` into a transaction and a participant.
+/// Returns the pair at index `case` in the list of all (transaction, participant) pairs.
 pub fn participant(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let participants = usize::from(clients.participants);
     let participant = ProcessId((case % participants + 1) as u16);
     (transaction(clients, case / participants), participant)
 }
 
-/// Decodes the index `case` into a transaction and a process, which may be the coordinator.
+/// Returns the pair at index `case` in the list of all (transaction, process) pairs. The processes
+/// include the coordinator.
 pub fn process(clients: &Clients, case: usize) -> (TransactionId, ProcessId) {
     let processes = usize::from(clients.participants) + 1;
     let process = ProcessId((case % processes) as u16);

@@ -108,7 +108,8 @@ impl Parameters {
 pub(super) static INSTANCES: Instances<Parameters, Added> =
     Instances::of(include_str!("instances.txt"));
 
-/// The named instances that need only the flags in `Parameters` and use the unreduced search.
+/// The named instances that `Parameters` can fully describe. An instance is omitted if it needs
+/// other command-line flags, or selects a reduced search such as subsumption.
 pub fn instances() -> Vec<Instance<Parameters>> {
     INSTANCES.released()
 }

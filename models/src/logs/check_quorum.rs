@@ -1,8 +1,10 @@
-//! Checks that CheckQuorum deposes a leader only if no quorum has responded for a whole period.
+//! With CheckQuorum, a leader steps down if no quorum responds for a given number of heartbeats.
+//! This module checks that the leader never steps down sooner.
 //!
-//! The check is inductive, so it needs no history variable. A leader counts its heartbeats without
-//! a quorum in `unanswered`. The invariant is that `heard` contains every server that has responded
-//! since that count began.
+//! The leader keeps two fields. `unanswered` counts the heartbeats since a quorum last responded,
+//! and `heard` holds the servers that have responded since then. The check verifies that no step
+//! overcounts the heartbeats or forgets a server. By induction, both fields can be trusted when the
+//! leader steps down, so the model needs no history variable.
 
 use quorate::protocol::{Input, ProcessId, ProcessSet};
 use quorate::replicated_log::Timer;
@@ -18,7 +20,8 @@ properties! {
 /// Whether `step` obeys CheckQuorum: a leader must remember which servers have responded, and may
 /// step down only after `period` heartbeats without a quorum.
 ///
-/// If the step receives a response in the leader's term, `responder` is its sender.
+/// `responder` is the server whose response the leader receives in this step, if any. Only
+/// responses in the leader's current term count.
 pub(crate) fn keeps_leader<P: AnyLog<Timer = Timer>>(
     step: &ProtocolStep<'_, P>,
     responder: Option<ProcessId>,

@@ -1,8 +1,8 @@
 //! Maps Multi-Paxos, restricted to one slot, to the actions of single-decree [`PAXOS`].
 //!
-//! A promise or a vote takes effect in the abstract state when it becomes durable or when the
-//! server sends it, whichever comes first. Sending it first is a bug. The check detects that,
-//! because the disk then differs from the abstract state.
+//! A server must write a promise or a vote to disk before it announces it in a message. The mapping
+//! performs the abstract action at the write or at the send, whichever comes first. If a faulty
+//! server sends first, the abstract state gets ahead of the disk, and the check reports a mismatch.
 
 use itertools::Itertools;
 use quorate::multi_paxos::{Ballot, Message, Output, Record, Slot};
@@ -131,14 +131,16 @@ impl Abstraction<Paxos> for Mapping {
             }
             Meaning::Proposes(ballot, value) => propose(state, ballot, value),
             Meaning::Votes(server, ballot, value) => {
-                // A leader may store its own vote before it sends the proposal. A vote by the
-                // ballot's owner therefore also counts as the proposal.
+                // In abstract Paxos, a proposal must precede the votes for it. A real leader may
+                // store its own vote before it sends the proposal. So if the voter is the leader of
+                // this ballot, perform the proposal first.
                 if (ballot - 1) % self.servers == u64::from(server.0) {
                     propose(state, ballot, value);
                 }
                 state.perform("accept", &[server.0.into(), number(ballot), value]);
             }
-            // An acknowledgement counts as a vote, unless the slot's value is already learned.
+            // The leader counts an `Accepted` message as a vote, so record the vote if it is
+            // missing from the abstract state. Skip this once the slot's value has been learned.
             Meaning::Acknowledges(server, ballot) => {
                 let voter = [server.0.into(), number(ballot)];
                 if !state.has("vote", &voter) && !state.has("learned", &[]) {

@@ -44,7 +44,8 @@ pub struct Check<M: Model> {
     pub properties: Vec<Property<M>>,
     /// The fairness assumptions that the user added.
     pub fairness: Vec<Fairness<M>>,
-    /// The minimum strength of the default fairness assumptions, or `None` if they are disabled.
+    /// Controls the fairness assumptions that the checker adds by default. `None` disables them,
+    /// `Weak` leaves them as they are, and `Strong` upgrades them all to strong fairness.
     pub default_strength: Option<Strength>,
     pub actors: Option<Actors<M>>,
     pub actor_names: Vec<String>,
@@ -61,7 +62,7 @@ pub struct Check<M: Model> {
     pub progresses: fn(&M, &M::State) -> bool,
 }
 
-/// The functions and data that exist only for a [`PartialSynchrony`](crate::PartialSynchrony).
+/// The functions and data that a check needs only if its model is partially synchronous.
 #[derive_where(Clone)]
 pub struct Phases<M: Model> {
     pub view: fn(&M, &[String]) -> ActorView<M>,
@@ -70,7 +71,8 @@ pub struct Phases<M: Model> {
     pub postponed: fn(&M) -> Vec<&'static str>,
     /// The safety properties that are checked both before and after stabilisation.
     pub throughout: fn(&M) -> &[&'static str],
-    /// The properties that are skipped after stabilisation, because they may read the network.
+    /// The check after stabilisation supports only properties that are known to ignore the network.
+    /// This list names the properties that it skips for that reason.
     pub skipped: Vec<&'static str>,
     /// Whether the user gave the `ActorModel` a `representative` function. The check ignores that
     /// function, because it cannot permute the state that partial synchrony adds, such as clocks.
@@ -215,7 +217,6 @@ impl<M: Checkable> Check<M> {
         reduced.inspect_err(|why| settings.decline(&why.0)).ok()
     }
 
-    /// Runs the first search that applies: subsumption, timed, type-specialised or generic.
     fn search(
         &self,
         parts: Parts<'_, M>,
@@ -230,8 +231,9 @@ impl<M: Checkable> Check<M> {
             (None, Some(explore), None) => (explore(parts, settings), None),
             _ => (explore_model(parts, representative, settings), None),
         };
-        // A model that is timed from the start stabilises at once. Properties that are checked only
-        // before stabilisation are therefore undecided, unless a run has decided them.
+        // The `skipped` properties are checked only before the system stabilises. With
+        // `timed_from_start`, the system stabilises in its initial state, so the search cannot
+        // prove them. Mark them as undecided, unless an example or a counterexample was found.
         let skipped = self
             .phases
             .iter()
@@ -278,8 +280,9 @@ impl<M: Checkable> Check<M> {
         }
         let mut defaults = match (self.default_strength, &self.actors) {
             (Some(_), Some(actors)) => actors.fairness(&self.model),
-            // Add this default only if the user declared no fairness. It covers every action, and
-            // an action may belong to only one fairness class.
+            // If the user declared no fairness, assume weak fairness of all actions together. This
+            // assumption cannot be combined with the user's own, because an action may belong to
+            // only one fairness class.
             (Some(_), None) if self.fairness.is_empty() => {
                 vec![Fairness::weak("the next-state relation", |_, _| Some(0))]
             }
@@ -307,9 +310,12 @@ impl<M: Checkable> Check<M> {
         properties
     }
 
-    /// Returns a cheaper copy of a partially synchronous model, or `None` for other models. The
-    /// copy stabilises only if `decides_liveness` is true. If no property reads the network, the
-    /// copy may omit message drops.
+    /// Copies the model, leaving out actions that this check does not need. Returns `None` unless
+    /// the model is partially synchronous.
+    ///
+    /// If `decides_liveness` is false, the copy omits the action that makes the network
+    /// synchronous. If no property reads the network, the copy may omit the actions that drop
+    /// messages.
     pub fn narrowed(&self, properties: &[Property<M>], decides_liveness: bool) -> Option<M> {
         let is_typed =
             |it: &Property<M>| self.scopes.typed.contains(&it.name) || it.name == DELIVERIES_END;
@@ -378,8 +384,9 @@ impl<M: Checkable> Runner for Check<M> {
         let parts = (&*model, &properties[..], &fairness[..]);
         let (mut fatal_action, mut has_boundary, mut ending) = (None, false, Ending::default());
         let mut worst_runs = Vec::new();
-        // The report identifies each step by its index in the model's list of actions. Pass
-        // `self.model`, because the `narrowed` copy omits actions and so has other indexes.
+        // The report identifies each step by its index in the list of enabled actions. The search
+        // uses `model`, a copy of `self.model` that may omit some actions, which shifts the
+        // indexes. Build the report from the original, `self.model`.
         let mut whole = run(request, (&*self.model, parts.1, parts.2), describe, |_| {
             let (found, walks);
             match is_own_search {
@@ -477,8 +484,10 @@ impl<M: Checkable> Runner for Check<M> {
             }
             let mut found = Found::of(model, &searched);
             found.stopped = ending.stopped.map(|it| it.to_string()).or(found.stopped);
-            // An extra verdict means that deliveries may never end after stabilisation. The web
-            // page cannot show that verdict, so report an incomplete search.
+            // `with_deliveries_end` may have appended a built-in property to the user's properties:
+            // after stabilisation, the actors must not exchange messages forever without a timer
+            // firing. The search returns a verdict on that property only if it could not confirm
+            // it. The web page shows only the user's properties, so report an incomplete search.
             if let Some(added) = searched.verdicts.get(properties.len()) {
                 found.verdicts.truncate(properties.len());
                 found.exhausted = false;

@@ -88,7 +88,8 @@ pub struct Report {
     pub settled: Vec<Settled>,
     /// The worst-case time to reach each liveness goal, computed from the timers' durations.
     pub worst_cases: Vec<WorstCase>,
-    /// Notes on the steps that an actor model's restrictions removed, and on unfired timers.
+    /// The user can restrict an actor model, for example by bounding its states. These notes say
+    /// which steps each restriction removed, and which timers never fired.
     pub restrictions: Vec<String>,
     /// An actor model's assumption about message delays.
     pub timing: Option<&'static str>,
@@ -96,8 +97,8 @@ pub struct Report {
     pub symmetry: Option<String>,
     /// A note on how far the round-by-round search (`by_rounds`) got, or why it was not used.
     pub rounds: Option<String>,
-    /// Lines that show a run and name the growing parts of its state. Empty unless the search
-    /// stopped because the state space looks infinite.
+    /// The lines of a warning that the state space looks infinite. The warning names the parts of
+    /// the state that keep growing. Empty unless the search stopped for this reason.
     pub growth: Vec<String>,
     /// The length of the counterexample to the property that a mutant must violate.
     steps: Option<usize>,
@@ -160,7 +161,8 @@ impl Report {
         }
     }
 
-    /// Whether the search stopped because its depth kept growing while its frontier did not.
+    /// Whether the search stopped because the state space looks infinite: the search kept getting
+    /// deeper while its frontier did not grow.
     pub fn has_grown(&self) -> bool {
         self.stop == Some(Stop::Growth)
     }
@@ -209,22 +211,25 @@ impl Report {
         let (holds, counterexample, reason, address) = verdict
             .map(|it| (it.holds, it.counterexample, it.reason, it.address))
             .unwrap_or_default();
-        // A verdict that was added after the search, such as a reduction's soundness check, has no
-        // step count. Use the length of its formatted run instead.
+        // `self.steps` is set only if the search itself found the counterexample. Some checks, such
+        // as a reduction's soundness check, add a counterexample to the report afterwards. Count
+        // the steps of the reported counterexample as a fallback.
         let described_steps = counterexample.as_ref().map(|run| run.steps.len());
         MutantReport {
             model: mutant.model,
             mutant: mutant.mutant,
             breaks: mutant.breaks,
             instance: mutant.instance,
-            // Use `holds`, because a violated reachability property has no counterexample.
+            // Do not test `counterexample` here. A mutant is also caught if it makes a required
+            // state unreachable, and that failure has no counterexample.
             found: holds == Some(false),
             panic: self.check.panic,
             steps: self.steps.or(described_steps),
             seconds: self.check.seconds,
             summary: mutant.summary,
-            // Even a finished search is incomplete if a run hit a bound of the model, or if a
-            // reduction failed its soundness check. `holds` is then `None`, and `reason` says why.
+            // A finished search can still leave the property undecided: a run may have hit a bound
+            // of the model, or a reduction may have failed its soundness check. In those cases
+            // `holds` is `None` and `reason` is not empty, and the result counts as incomplete.
             complete: (holds.is_some() || reason.is_empty())
                 && matches!(
                     self.stop,
@@ -324,8 +329,8 @@ pub fn run_model<M: Checkable>(
     })
 }
 
-/// Searches with the given engine. `shared` must be the same model as in `parts`. It is passed
-/// separately because Stateright's threads need an `Arc`.
+/// Stateright's threads need the model in an `Arc`, but `parts` only borrows the model. The caller
+/// must therefore pass the same model again as `shared`.
 pub(crate) fn search_with<M: Checkable>(
     engine: Engine,
     shared: &Arc<M>,

@@ -25,7 +25,8 @@ const UNSUPPORTED: [(&[u8], &str); 8] = [
     (b"JEPSEN", "in Jepsen's binary format; use history.edn"),
 ];
 
-/// Returns `input` decoded to UTF-8, and the names of its original encodings.
+/// Decompresses `input` and converts it to UTF-8, as needed. Also returns the names of the
+/// encodings that were removed, for example `["gzip", "UTF-16"]`.
 pub(super) fn decoded(input: Input<'_>) -> io::Result<(Input<'_>, Vec<&'static str>)> {
     let mut encodings = Vec::new();
     let (mut start, mut input) = peeked(input)?;
@@ -57,7 +58,6 @@ pub(super) fn decoded(input: Input<'_>) -> io::Result<(Input<'_>, Vec<&'static s
     Ok((Box::new(BufReader::new(text)), encodings))
 }
 
-/// Returns the first six bytes of `input`, and a reader that still yields all of `input`.
 fn peeked(mut input: Input<'_>) -> io::Result<(Vec<u8>, Input<'_>)> {
     let mut start = Vec::new();
     input.by_ref().take(6).read_to_end(&mut start)?;

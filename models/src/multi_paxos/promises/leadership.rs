@@ -1,4 +1,5 @@
-//! Step properties of leadership: ballots, timers, pre-votes and transfers.
+//! Assertions about leadership that each step of a server must satisfy. They cover ballots, timers,
+//! pre-votes and leadership transfers.
 
 use quorate::multi_paxos::{Ballot, Message, Role};
 use quorate::protocol::{Effect, Input, ProcessId};
@@ -15,7 +16,9 @@ pub(super) fn keeps_to_ballots(step: &Step<'_>, servers: u16) -> bool {
         Input::Start(disk) => disk.promised,
         _ => before.promised,
     };
-    // A server may campaign only once in a ballot, and may lead only after that campaign.
+    // A server may campaign only once in each of its ballots. A candidate must therefore have
+    // raised its ballot in this step, or have been a candidate in the same ballot already. The same
+    // holds for a server that becomes the leader.
     let is_own = owns(step.process, after.promised);
     let has_campaigned = after.promised > floor || in_ballot(step).and_then(candidate).is_some();
     let has_role = match after.role {
@@ -87,7 +90,8 @@ pub(super) fn forces_nothing(step: &Step<'_>) -> bool {
             .any(|it| matches!(it, Effect::Persist(_)))
 }
 
-/// If `step` receives a phase 2 response for the server's promised ballot, returns its sender.
+/// Returns the sender of the message that the server receives in `step`, if that message is a phase
+/// 2 response in the server's current ballot.
 pub(super) fn responder(step: &Step<'_>) -> Option<ProcessId> {
     use Message::{Accepted, Missing, Received};
     let (from, message) = current(step)?;

@@ -82,8 +82,8 @@ where
                 let held = receiver.copies.get(key).cloned().unwrap_or_default();
                 let mut merged = held.state.clone();
                 T::merge(&mut merged, &copy.state, &Published);
-                // A copy that equals the receiver's own can still have an effect: it tells the
-                // receiver that the sender is no longer behind.
+                // Even if the message carries exactly the state that the receiver already has, it
+                // can have an effect: the receiver learns that the sender is up to date.
                 let tells = held.state == copy.state && receiver.is_behind(envelope.from, *key);
                 merged == held.state && !tells
             }
@@ -92,8 +92,11 @@ where
     }
 }
 
-/// The process state that determines whether a message is obsolete. The rule `BY_COPIES` assumes no
-/// crashes, so it reads volatile state. Other rules read the disk, which survives crashes.
+/// The part of a process's state from which the model decides whether a message is obsolete.
+///
+/// A crash erases volatile state, which could make a message useful again. The data therefore
+/// normally comes from the disk. It comes from volatile state only if the caller passes
+/// `BY_COPIES`, which is reserved for models without crashes.
 struct Known<'a, T: DataType> {
     copies: &'a BTreeMap<Key, Copy<T::State>>,
     /// The peers that may lack this process's current copy. `None` means all, as after a crash.
@@ -119,8 +122,9 @@ impl<'a, T: DataType> Known<'a, T> {
             .is_none_or(|behind| behind.contains(other, &key))
     }
 
-    /// Whether an acknowledgement of `version` from `other` would change nothing. This is so if the
-    /// local copy is newer, or if `other` is already known to have that version.
+    /// Whether this process would learn nothing if `other` acknowledged `version` of the object
+    /// `key`. Either this process already has a later version, or it knows that `other` has this
+    /// one.
     fn is_told(&self, other: ProcessId, key: Key, version: u64) -> bool {
         let current = self.copies.get(&key).map_or(0, |copy| copy.version);
         current > version || current == version && !self.is_behind(other, key)

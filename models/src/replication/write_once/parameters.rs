@@ -25,7 +25,7 @@ pub struct Parameters {
 }
 
 impl Default for Parameters {
-    /// 3 nodes, two rounds of ballots, FIFO links, and few clients to limit the state space.
+    /// 3 nodes, two ballots per proposer, FIFO links, and few clients to limit the state space.
     fn default() -> Self {
         Self {
             nodes: 3,
@@ -35,7 +35,8 @@ impl Default for Parameters {
 }
 
 impl Parameters {
-    /// Builds the protocol with the given rules. The parameters must be valid.
+    /// Builds the protocol. `rules` selects correct Paxos or a mutant. The parameters must be
+    /// valid.
     pub fn protocol(&self, rules: &'static dyn Rules) -> Registers {
         Registers::with_rules(self.nodes.into(), rules).expect("valid parameters")
     }

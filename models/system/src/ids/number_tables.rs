@@ -7,11 +7,10 @@ use super::atomic_map::AtomicMap;
 use super::derived::Derived;
 use super::index::Records;
 
-/// A ballot or a term, as `(value, tag)`. Canonicalisation may change the value. The model defines
-/// the tag: it may identify the process that owns a ballot, or distinguish kinds of numbers.
+/// A ballot or a term, as `(value, tag)`. Renumbering a state changes only the value. Each model
+/// chooses what the tag means, for example which process owns the ballot.
 pub type Number = (u64, u16);
 
-/// The interned sets of ballots or terms, and the interned renamings.
 #[derive(Default)]
 pub struct NumberTables {
     pub sets: Records<NumberSet>,
@@ -23,15 +22,16 @@ pub struct NumberSet {
     pub numbers: Box<[Number]>,
     /// Caches the union of this set with each other set.
     unions: AtomicMap<1, 16>,
-    /// Caches the renaming for states that contain exactly these numbers. The renaming also depends
-    /// on the requested form, the crash count, and whether the system has stabilised.
+    /// Caches how to renumber a state that contains exactly these ballots or terms. The cache key
+    /// holds the other inputs: the number of crashes, whether the system has stabilised, and
+    /// whether the caller wants the canonical numbers or higher ones (for the soundness check).
     pub renamings: AtomicMap<1, 4>,
 }
 
 pub struct RenamingRecord {
     /// The sorted `(old, new)` pairs. Ballots or terms that keep their value are omitted.
     pub changes: Box<[(Number, u64)]>,
-    /// Caches the restriction of this renaming to each set of numbers.
+    /// Caches the results of `NumberTables::restricted` for this renaming, keyed by the set's id.
     restrictions: AtomicMap<1, 16>,
 }
 
@@ -68,7 +68,8 @@ impl NumberTables {
         (self.renamings).intern(&changes, |renaming| &renaming.changes, record)
     }
 
-    /// Restricts `renaming` to the numbers in `set`. Returns `None` if it changes none of them.
+    /// Returns the part of `renaming` that applies to the ballots or terms in `set`. Returns `None`
+    /// if `renaming` leaves all of them unchanged.
     #[inline]
     pub fn restricted(&self, renaming: Id, set: Id) -> Option<Id> {
         let record = self.renamings.get(renaming);

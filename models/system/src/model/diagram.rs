@@ -1,9 +1,11 @@
 //! Arranges the events of a run for a [sequence diagram](quorate_checker::sequence).
 //!
 //! Time runs downwards in rows, called *beats*. A beat shows one process at one moment, and a step
-//! may take several beats. An arrow starts where its message enters the network, which may be at a
-//! later disk flush. It ends where the message arrives or is lost. A message never arrives in the
-//! beat in which it was sent.
+//! may take several beats.
+//!
+//! Each message is an arrow, which starts where the message enters the network. If the message has
+//! to wait for a disk flush, the arrow starts at that flush. The arrow ends where the message
+//! arrives or is lost. A message never arrives in the beat in which it was sent.
 
 use derive_where::derive_where;
 use itertools::Itertools;
@@ -32,7 +34,8 @@ pub struct Recording<P: Protocol + 'static> {
     pub start: Vec<Event<P>>,
     /// The steps.
     pub steps: Vec<RecordedStep<P>>,
-    /// The effects that still wait for a flush when the run ends, as `(process, description)`.
+    /// The effects, such as sends, that are still waiting for a disk flush when the run ends. Each
+    /// is given as `(process, description)`.
     pub held_back: Vec<(ProcessId, String)>,
     /// The number of steps before the cycle, if the run is infinite.
     pub cycle: Option<usize>,
@@ -383,7 +386,9 @@ impl<'a> Story<'a> {
                     self.line(id, LineKind::Durable, record.to_string())
                 }
                 EventText::Lost(id, record) => self.line(id, LineKind::Lost, record.to_string()),
-                // A `Set` network keeps one copy of a message, but the diagram shows each resend.
+                // `sent` is false if the network discarded the message as a surplus duplicate. A
+                // `Set` network keeps only one copy of any message, but each resend still gets an
+                // arrow.
                 EventText::Sent(envelope, sent)
                     if sent || self.environment.network == NetworkKind::Set =>
                 {
@@ -399,8 +404,9 @@ impl<'a> Story<'a> {
                     self.line(envelope.from, LineKind::Lost, text);
                 }
                 EventText::PushedOut(envelope) => {
-                    // The message was lost because its link was full, or because stabilisation
-                    // emptied the network. Only a bounded link can be full.
+                    // This event means that a link overflowed, or that the network was emptied when
+                    // the system stabilised. The event does not say which, so assume an overflow if
+                    // links have a limited capacity.
                     let why = if self.environment.link_max > 0 {
                         " (link full)"
                     } else {
@@ -455,8 +461,11 @@ impl<'a> Story<'a> {
         self.end(envelope, End::Lost(self.now()));
     }
 
-    /// Ends a message's arrow. If the message was sent several times, this is normally the oldest
-    /// unfinished arrow. If the step is a crash, or the network duplicates, it is the newest.
+    /// Ends a message's arrow at its delivery or loss.
+    ///
+    /// A message that was sent several times has several arrows. This function normally picks the
+    /// oldest unfinished arrow, but picks the newest for a loss in a crash. A `Set` network can
+    /// deliver a message repeatedly, so each delivery is drawn from the most recent send.
     fn end(&mut self, envelope: &Envelope<Text>, end: End) {
         let open = |s: &Sending| s.envelope == *envelope && s.end.is_none();
         let same = |s: &Sending| s.envelope == *envelope;

@@ -16,7 +16,8 @@ use crate::search::together::Sign;
 /// The name of a reachability property that is added to every generated instance.
 pub const TOGETHER: &str = "the features and the fault occur together in one run";
 
-/// The state limit of the search for a run that uses all of an instance's features.
+/// The checker looks for a run that uses all of an instance's features. It gives up after visiting
+/// this many states.
 pub(super) const TOGETHER_STATES_MAX: usize = 150_000;
 
 /// An instance that is generated from a combination of features.
@@ -29,11 +30,12 @@ pub(crate) struct Generated {
 }
 
 impl Generated {
-    /// Builds an unnamed instance with the features in `combination`. Uses symmetry if it is sound.
+    /// Builds an unnamed instance with the features in `combination`.
     ///
     /// # Errors
     ///
-    /// If the declaration excludes the combination, or the model refuses its flags.
+    /// If `declaration` forbids this combination of features, or the model rejects the command-line
+    /// flags that enable them.
     pub fn new(
         entry: &dyn Entry,
         declaration: &Declaration,
@@ -42,7 +44,8 @@ impl Generated {
         Self::built(declaration, combination, |flags| entry.model_with(flags))
     }
 
-    /// Like [`Generated::new`], but returns `build(flags)` in place of the model.
+    /// Converts `combination` to command-line flags, and calls `build` with those flags. Returns
+    /// the instance together with the result of `build`.
     fn built<T>(
         declaration: &Declaration,
         combination: Combination,
@@ -60,7 +63,8 @@ impl Generated {
             };
             Ok((generated, model))
         };
-        // Use symmetry reduction only without liveness, because it would skip those properties.
+        // A search with symmetry reduction skips liveness properties. Enable the reduction only for
+        // instances that do not check liveness.
         match declaration.has_symmetry() && !combination.is_live {
             true => with(true).or_else(|_: UsageError| with(false)),
             false => with(false),
@@ -136,13 +140,15 @@ impl Generated {
         properties
     }
 
-    /// True if this instance should check liveness, but no liveness property is expected to hold.
+    /// True if this instance was generated to check liveness, but has nothing to check: `model` has
+    /// no liveness property that is expected to hold.
     pub(super) fn lacks_liveness(&self, model: &dyn AnyModel) -> bool {
         self.is_live && !(self.guarantees(model).iter()).any(|property| is_liveness(property.kind))
     }
 
-    /// Checks the properties that are expected to hold. Then checks [`TOGETHER`]: a single run must
-    /// exercise all of the instance's features and contain the instance's fault.
+    /// Checks the properties that are expected to hold. Then checks that the instance really tests
+    /// its features in combination: at least one run must use all of the features and also contain
+    /// the fault that the instance injects.
     pub fn check(
         &self,
         model: &dyn AnyModel,
@@ -185,8 +191,8 @@ impl Generated {
         // Drop vacuous verdicts. A liveness property whose trigger never occurs says nothing about
         // this combination.
         report.check.properties.retain(|property| !property.vacuous);
-        // Under symmetry reduction, `unchecked` lists the liveness properties. Clear it, because
-        // this instance is meant to check only safety.
+        // A search with symmetry reduction skips the liveness properties, and reports them as
+        // `unchecked`. If this instance is meant to check only safety, the user need not be told.
         if engine == Engine::Quorate && !self.is_live {
             report.check.unchecked.clear();
         }

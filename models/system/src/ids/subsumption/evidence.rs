@@ -13,7 +13,8 @@ use crate::ids::model::{Class, Kind, Network, Predicate, Subject};
 use crate::ids::state::{State, parts};
 use crate::ids::{Action, Id, IdSystem, Message, Scratch};
 
-/// A property that does not declare what it reads, so its results cannot be cached.
+/// A property that does not declare which parts of the state it reads. Its results cannot be
+/// cached.
 struct Opaque {
     index: usize,
     is_of_steps: bool,
@@ -68,8 +69,11 @@ impl<'a> Evidence<'a> {
         self.sampled = self.sampled.filter(|index| open.contains(index));
     }
 
-    /// Evaluates the state properties that this search can decide. Parts that equal those of
-    /// `parent` are skipped, so `parent` must already have been evaluated with the same messages.
+    /// Evaluates the state properties that this search can both prove and refute.
+    ///
+    /// `parent` is the predecessor state. To save time, this function skips the parts of the state
+    /// that have not changed since `parent`. The caller must therefore have evaluated `parent`
+    /// already, with the same `messages`.
     pub fn scoped_state(
         &mut self,
         system: &IdSystem<'_>,
@@ -98,8 +102,12 @@ impl<'a> Evidence<'a> {
         (self.evaluator).messages(system, tuple, &self.messages, &mut self.witnessed);
     }
 
-    /// Whether stuttering steps must be checked, because an assertion on protocol steps has failed.
-    /// Other properties that need such steps are left to a search without subsumption.
+    /// Whether step properties must also be evaluated on steps that leave the state unchanged.
+    ///
+    /// The search normally skips such steps. However, an assertion on the protocol's steps can fail
+    /// in one, and the failure only sets a flag. Once the flag is set, the search must look at
+    /// every step to find the failing one. Any other property that needs these steps is left to a
+    /// search without subsumption.
     #[inline]
     pub fn sees_stuttering(&self, system: &IdSystem<'_>) -> bool {
         system.tables.has_broken_promise.load(Ordering::Relaxed)
@@ -110,8 +118,8 @@ impl<'a> Evidence<'a> {
         self.sees_stuttering(system) || self.opaque.iter().any(|opaque| opaque.is_of_steps)
     }
 
-    /// Evaluates the state properties that expect an example or a counterexample, but do not
-    /// declare what they read.
+    /// Evaluates the state properties that do not declare which parts of the state they read. The
+    /// search can find an example or a counterexample for such a property, but cannot rule one out.
     pub fn opaque_state(&mut self, system: &IdSystem<'_>, tuple: &[Id], messages: &[Id]) {
         let subject = self.subject;
         self.evaluate_opaque(false, |index, network| {
@@ -134,8 +142,9 @@ impl<'a> Evidence<'a> {
         }
     }
 
-    /// Evaluates the step properties on a step from `tuple` to `next`. Both hold only the messages
-    /// that the application records.
+    /// Evaluates the step properties on `action`. `tuple` and `next` are the states before and
+    /// after the action. Both omit the messages in flight, except those that satisfy
+    /// `Application::is_recorded`. `messages` lists the messages that `tuple` omits.
     #[inline]
     pub fn step(
         &mut self,

@@ -1,5 +1,6 @@
-//! Detects whether a property or a guard reads the network. The predicate is called on a state
-//! whose network is *hidden*: replaced by a placeholder that unwinds the stack when read.
+//! Detects whether a predicate, such as a property or an action's precondition, reads the messages
+//! in flight. The search calls the predicate on a state from which the network has been removed.
+//! Any attempt to read the network then unwinds the stack, and this module catches the unwinding.
 //!
 //! If the predicate never reads the network, its result holds for any set of messages in flight.
 
@@ -11,11 +12,13 @@ use quorate_checker::panic_message;
 use super::admission::Declined;
 
 thread_local! {
-    /// Whether the placeholder network was read; `None` outside [`unless_read`].
+    /// Whether the closure passed to `unless_read` has tried to read the network. `None` if no such
+    /// closure is running.
     static WAS_READ: Cell<Option<bool>> = const { Cell::new(None) };
 }
 
-/// Called when a predicate tries to read the network but has no access. Unwinds to `unless_read`.
+/// The search evaluates some predicates on states from which the network has been removed. If a
+/// predicate reads the network anyway, this function aborts it by unwinding to `unless_read`.
 pub fn on_read() -> ! {
     assert!(
         WAS_READ.get().is_some(),
@@ -26,7 +29,8 @@ pub fn on_read() -> ! {
     resume_unwind(Box::new(()))
 }
 
-/// Runs `code`. Returns `None` if it tries to read the placeholder network.
+/// Runs `code`. Returns `None` if `code` tries to read the messages of a state from which the
+/// network has been removed.
 pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
     let outer = WAS_READ.replace(Some(false));
     let result = catch_unwind(AssertUnwindSafe(code));
@@ -38,8 +42,9 @@ pub(super) fn unless_read<T>(code: impl FnOnce() -> T) -> Option<T> {
 ///
 /// # Errors
 ///
-/// If `code` reads the placeholder network or panics. The checker then falls back to a search
-/// without subsumption, which reports any panic of the model.
+/// If `code` panics, or tries to read the messages of a state from which the network has been
+/// removed. The checker then falls back to a search without subsumption, which reports any panic of
+/// the model.
 pub fn guarded<T>(code: impl FnOnce() -> T) -> Result<T, Declined> {
     match catch_unwind(AssertUnwindSafe(|| unless_read(code))) {
         Ok(Some(result)) => Ok(result),

@@ -1,4 +1,5 @@
-//! Explores one round (a term, ballot or view) from a single state, skipping subsumed states.
+//! Explores one round (a term, ballot or view) from a single state. The search skips a state if
+//! another state differs from it only by having more messages in flight.
 
 use itertools::Itertools;
 
@@ -14,13 +15,14 @@ use crate::search::synchronous::Mask;
 
 pub struct RoundSearch {
     pub search: Subsumption,
-    /// The properties for which this search found a possibly spurious example or counterexample.
+    /// The properties for which this search found an example or a counterexample. The search also
+    /// visits unreachable states, so a real run must still confirm each finding.
     pub suspected: Mask,
     /// The most recently expanded state. `edges` holds its outgoing transitions.
     pub parent: Parent,
     pub edges: Vec<(StepId, TupleId)>,
-    /// For each step, whether one of its target states has been tested against the model's
-    /// boundary.
+    /// `is_taken[step]` is true once `step` has led to a new state. The first such state is passed
+    /// to `check_boundary`.
     is_taken: Vec<bool>,
 }
 
@@ -65,9 +67,12 @@ impl RoundSearch {
 
     /// Fails if the most recently generated successor is outside the model's state-space boundary.
     ///
-    /// Skipping such states would be unsound: this search reorders steps by round, and a reordered
-    /// run may leave the boundary although the real run stays inside. Exploring them is sound, but
-    /// may not terminate. So the caller tests some successors, and gives up if a test fails.
+    /// An ordinary search skips states outside the boundary. That would be unsound here, because
+    /// this search reorders the steps of a run by round. The reordered run may cross the boundary
+    /// even though the real run stays inside.
+    ///
+    /// Ignoring the boundary is sound, but the search might then never end. The caller therefore
+    /// tests a sample of the successors, and abandons the search if one is outside the boundary.
     fn check_boundary(
         &self,
         steps: &mut RoundSteps<'_>,
