@@ -405,8 +405,8 @@ impl<'a> Story<'a> {
                 }
                 EventText::PushedOut(envelope) => {
                     // This event means that a link overflowed, or that the network was emptied when
-                    // the system stabilised. The event does not say which, so assume an overflow if
-                    // links have a limited capacity.
+                    // the system stabilised. A network with bounded links is never emptied in this
+                    // way, so `link_max` tells the two causes apart.
                     let why = if self.environment.link_max > 0 {
                         " (link full)"
                     } else {
