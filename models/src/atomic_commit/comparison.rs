@@ -88,7 +88,8 @@ pub fn environments() -> Vec<(&'static str, Environment)> {
     ]
 }
 
-/// Checks `protocol()` in every environment, within the limits of `options`.
+/// Checks one protocol in each environment of the comparison. `protocol` constructs the protocol,
+/// and `options` limits the searches.
 pub fn compared<P>(name: &'static str, protocol: impl Fn() -> P, options: &Options<'_>) -> Compared
 where
     P: AnyAtomicCommit + 'static,
@@ -160,7 +161,8 @@ where
     exploration.exhausted().then_some(survival)
 }
 
-/// Whether a participant has voted Yes, is up, and has not decided.
+/// `case` identifies a transaction and a participant. Returns whether that participant has voted
+/// Yes, is up, and has not decided.
 fn waits<P>(system: &System<P, Clients>, state: &SystemState<P, Clients>, case: usize) -> bool
 where
     P: AnyAtomicCommit + 'static,
@@ -190,7 +192,7 @@ decides: every participant that votes Yes and eventually stays up decides.
 Timeouts are accurate and messages are not duplicated, except in the last row.
 Two-phase commit uses presumed abort.";
 
-/// The table's label for one of [`environments`]. JSON output uses the original name.
+/// Rewords an environment's name for the printed table. JSON output keeps the name unchanged.
 fn label(environment: &str) -> &str {
     match environment {
         "nothing" => "none",

@@ -1,10 +1,12 @@
 //! Liveness of Paxos: a decision is guaranteed only if proposers campaign one at a time.
 //!
-//! Ballots are unbounded, and states that differ only in ballot numbers are equivalent
-//! ([`super::ballots`]). Two proposers can pre-empt each other forever (*Paxos Made Simple*, §2.4).
-//! This is unavoidable: if one process may fail, no safe asynchronous protocol decides in every
-//! fair run (Fischer, Lynch, Paterson: *Impossibility of distributed consensus with one faulty
-//! process*, JACM 32(2), 1985).
+//! Otherwise, two proposers can pre-empt each other forever (*Paxos Made Simple*, §2.4). This is
+//! unavoidable: if one process may fail, no safe asynchronous protocol decides in every fair run
+//! (Fischer, Lynch, Paterson: *Impossibility of distributed consensus with one faulty process*,
+//! JACM 32(2), 1985).
+//!
+//! Ballots grow without bound in such a run. To keep the state space finite, the model treats
+//! states as equal up to a renumbering of ballots ([`super::ballots`]).
 
 use quorate::paxos::{Learner, Progress, State};
 use quorate::protocol::ProcessId;
@@ -61,7 +63,8 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Unbounde
     properties.map(on_classes).into()
 }
 
-/// The progress property. Its form depends on whether timers are eventually accurate.
+/// The property that every waiting proposer and learner eventually learns the chosen value. With
+/// several proposers, it is expected to fail if timers never become accurate.
 pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P>> {
     let environment = &parameters.environment;
     let cases = usize::from(parameters.proposers + parameters.learners);
@@ -108,8 +111,8 @@ pub(super) fn progress<P: AnyPaxos>(parameters: &Parameters) -> Property<Model<P
                         && follows(model, state, process)
                         && waits(state, process)
                 },
-                // A change of leader can also satisfy the goal, because the new leader may have
-                // nothing to propose.
+                // The goal is that the process stops waiting. A change of leader can also end this
+                // obligation, because the new leader may have nothing to propose.
                 |model: &Model<P>, state: &ModelState<P>, case| {
                     let process = waiting_process(model, case);
                     !leads(state) || !follows(model, state, process) || !waits(state, process)
@@ -151,7 +154,6 @@ pub(super) fn waits<P: AnyPaxos>(state: &SystemState<P, Clients>, process: Proce
     }
 }
 
-/// True if some running proposer has a proposal or knows the decision.
 fn is_proposed<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let mut proposers = (0..model.application().proposers).map(ProcessId);
     proposers.any(|proposer| has_proposal(state, proposer))
@@ -164,7 +166,8 @@ fn has_proposal<P: AnyPaxos>(state: &SystemState<P, Clients>, process: ProcessId
     }
 }
 
-/// Whether a learner is up or will recover. Proposers learn the decision only through a learner.
+/// Whether at least one learner is up or will recover. Progress requires this, because proposers
+/// learn the decision only through a learner.
 fn somebody_can_learn<P: AnyPaxos>(model: &Model<P>, state: &SystemState<P, Clients>) -> bool {
     let is_learner = |knows: &State<Value>| matches!(knows, State::Learner(_));
     model.environment().recovery || state.live().any(|(_, knows)| is_learner(knows))
@@ -177,7 +180,8 @@ fn leads<P: AnyPaxos>(state: &SystemState<P, Clients>) -> bool {
         .is_some_and(|leader| has_proposal(state, leader))
 }
 
-/// True for the leader and the learners. Other proposers start no ballots, so they need not learn.
+/// Whether `process` must learn the decision when only the leader starts ballots. The leader and
+/// the learners must learn it, but the other proposers need not.
 fn follows<P: AnyPaxos>(
     model: &Model<P>,
     state: &SystemState<P, Clients>,

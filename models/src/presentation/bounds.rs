@@ -1,4 +1,5 @@
-//! Describes an instance's bounds: the model's own counts, such as servers, and the environment.
+//! Formats an instance's bounds for display: sizes such as "3 servers", followed by the assumptions
+//! about faults, the network, disks and timers.
 
 use itertools::Itertools;
 use serde_json::Value;
@@ -26,13 +27,13 @@ impl<'a> Sizes<'a> {
         }
     }
 
-    /// Adds a count such as "2 terms" to both the full text and the summary line.
+    /// Adds a count such as "2 terms" to both the brief and the full description of the bounds.
     pub fn main(self, parameter: &str, noun: &str) -> Self {
         let text = count(self.parameters, parameter, noun);
         self.briefly(text.clone()).note(text)
     }
 
-    /// Adds a count such as "2 terms" to the full text only.
+    /// Adds a count such as "2 terms" to the full description only.
     pub fn other(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, noun, |count| count)
     }
@@ -43,7 +44,7 @@ impl<'a> Sizes<'a> {
         self.note(text.map(phrase))
     }
 
-    /// Adds a phrase such as "2 more terms after faults end" to the full text.
+    /// Adds a phrase such as "2 more terms after faults end" to the full description only.
     pub fn left(self, parameter: &str, noun: &str) -> Self {
         self.phrase(parameter, &format!("more {noun}"), |it| {
             it + " after faults end"
@@ -116,7 +117,8 @@ fn environment_briefly(parameters: &Value) -> Vec<String> {
     parts
 }
 
-/// Formats the value of `parameter`, followed by `noun`. A list counts as its length.
+/// Formats a count such as "3 servers". If the value of `parameter` is a list, the count is the
+/// list's length.
 pub(crate) fn count(parameters: &Value, parameter: &str, noun: &str) -> Option<String> {
     let value = &parameters[parameter];
     match value

@@ -1,7 +1,8 @@
-//! Runs Raft against the [adversary](crate::adversary) of the CAP theorem.
+//! Runs Raft in the [scenario](crate::adversary) of the CAP theorem: the network partitions
+//! permanently, one client writes on one side, and another client reads on the other side.
 //!
-//! A minority starts elections forever, so terms are [renumbered](super::terms) to keep the state
-//! space finite. No message ever crosses the partition, so each side is renumbered independently.
+//! The minority side starts elections forever, so terms are [renumbered](super::terms) to keep the
+//! state space finite. No message crosses the partition, so each side is renumbered independently.
 
 use quorate::protocol::{ProcessId, Protocol};
 use quorate::raft::{Output, Proposal, Register, Request, Role, State, Term};
@@ -14,7 +15,8 @@ use super::terms::Terms;
 use crate::adversary::{Access, Adversary, Answer, Attack, Served, attack};
 use crate::system::{Application, Renumbering, System, SystemState};
 
-/// Checks the mutant on three servers. Tries every partition between every writer and reader.
+/// Checks the mutant on three servers. One server receives a write and another receives a read.
+/// Tries every choice of these two servers, with every partition that separates them.
 pub fn attacks_on(mutant: &Mutant) -> Vec<Attack> {
     attack(&Clients, || mutant.protocol(&Parameters::default()))
 }
@@ -40,8 +42,8 @@ impl<P: AnyRaft> Served<P> for Clients {
 
     fn answer(&self, _: Access, output: &Output<Register>) -> Option<Answer> {
         match output {
-            // The committed entry must be the client's write, because all earlier entries were
-            // committed before the partition.
+            // The network partitions only after the leader has committed its whole log. A log entry
+            // that commits later must therefore be the client's write.
             Output::Committed { .. } => Some(Answer::Written),
             Output::Answered { reply: 0, .. } => Some(Answer::Initial),
             Output::Answered { .. } => Some(Answer::Other),
@@ -90,8 +92,8 @@ pub fn canonical_on_each_side<P: Protocol, A: Application<P>, T: HaveTerms<P>>(
     });
     system.renumbered(
         state,
-        // A message that crosses the partition never arrives, so its terms can be renamed like
-        // those of its sender.
+        // A server and its outgoing messages use the renumbering of that server's side. This is
+        // safe even for messages to the other side, because they never arrive.
         |server| &names[usize::from(is_beyond(server))],
         |process, names| T::renamed_process(process, &mut |kind, term| names.name(kind, term)),
         |message, names| T::renamed_message(message, &mut |kind, term| names.name(kind, term)),

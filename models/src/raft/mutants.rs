@@ -116,7 +116,8 @@ wrong_rule!(
     }
 );
 wrong_rule!(
-    /// With five or more servers, an election quorum can miss both copies of an entry.
+    /// A leader commits a log entry once two servers store it. With five or more servers, an
+    /// election quorum can exclude both of those servers.
     CommitsWithTwo,
     fn is_quorum(
         &self,
@@ -354,8 +355,9 @@ fn nacks_are_acks(_: &State<Register>, _: &State<Register>, effects: Effects) ->
     })
 }
 
-/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. If that leader is
-/// re-elected in the server's term, it can mistake the old answer for the confirmation of a read.
+/// A server answers a stale leader with `NotAppended` instead of `StaleTerm`. The answer carries
+/// the server's newer term. If the stale leader wins that term before the answer arrives, it can
+/// count the answer as a confirmation of its leadership, which it needs to serve a read.
 fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Effects) -> Effects {
     instead(effects, |message| match *message {
         Message::StaleTerm { term } => Some(Message::NotAppended {
@@ -369,7 +371,8 @@ fn confirms_earlier_rounds(_: &State<Register>, _: &State<Register>, effects: Ef
     })
 }
 
-/// A leader counts its own entries as durable before they reach its disk.
+/// A leader counts its own log entries as durable before they reach its disk. `ReportDurable` waits
+/// only for the writes that precede it, and this mutant moves it ahead of the step's writes.
 fn counts_itself_at_once(
     _: &State<Register>,
     now: &State<Register>,
@@ -408,7 +411,8 @@ fn restores_no_sessions(_: ProcessId, durable: &mut Durable<Register>) {
     }
 }
 
-/// Recovery drops the entries after the snapshot, as if the snapshot covered all committed entries.
+/// Recovery drops the log entries after the snapshot, and relabels the snapshot as if it included
+/// them.
 fn restores_snapshot_alone(_: ProcessId, durable: &mut Durable<Register>) {
     let last = durable.log.last();
     if let Some(snapshot) = &mut durable.snapshot {
@@ -417,7 +421,8 @@ fn restores_snapshot_alone(_: ProcessId, durable: &mut Durable<Register>) {
     }
 }
 
-/// The target of a leadership transfer requests votes like any other candidate.
+/// The target of a leadership transfer sends an ordinary `RequestVote`. Servers that still follow
+/// the old leader may ignore that request.
 fn asks_as_others_do(_: &State<Register>, _: &State<Register>, mut effects: Effects) -> Effects {
     for effect in &mut effects {
         if let Effect::Send { message, .. } = effect

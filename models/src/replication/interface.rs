@@ -40,10 +40,12 @@ pub trait Replication: Copy + Sync + 'static {
     /// Guided tours: see [`Family::TOURS`](quorate_checker::entry::Family::TOURS).
     const TOURS: &'static str = "";
 
-    /// See [`Family::FEATURES`](quorate_checker::entry::Family::FEATURES).
+    /// The protocol features to check in combination: see
+    /// [`Family::FEATURES`](quorate_checker::entry::Family::FEATURES).
     const FEATURES: &'static str = "";
 
-    /// See [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
+    /// The generated instances that check combinations of features: see
+    /// [`Family::COMBINATIONS`](quorate_checker::entry::Family::COMBINATIONS).
     const COMBINATIONS: &'static str = "";
 
     /// True if the protocol holds elections. The model then bounds the number of terms.
@@ -79,7 +81,7 @@ pub trait Visitor {
     /// The result of the visit.
     type Output;
 
-    /// Visits a protocol, given a constructor that may be called repeatedly.
+    /// Visits a protocol. The function `protocol` constructs it, and may be called repeatedly.
     fn visit<O, P>(
         self,
         objects: O,

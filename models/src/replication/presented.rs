@@ -14,8 +14,8 @@ pub(super) const TITLES: &[&[Title]] = &[promise::TITLES, claims::TITLES];
 /// exceeds the usual `OPERATIONS`, because register histories are quick to check.
 const REGISTER_OPERATIONS: usize = 64;
 
-/// Builds a replication model's display settings. The flags of
-/// [`Scenario`](super::scenario::Scenario) are added to `flags`.
+/// Builds a replication model's display settings. `flags` assigns the model's own command-line
+/// flags to sections of `--help`. This function adds the flags that all replication models share.
 pub(super) fn new(
     titles: &'static Titles,
     flags: &[(Group, &'static str)],
@@ -38,7 +38,7 @@ pub(super) fn plain() -> Presentation {
     new(&PLAIN, &[], "")
 }
 
-/// Recognises the write-once registers by `--nodes`, which no other replication model has.
+/// Among the replication models, only the write-once registers have a `--nodes` parameter.
 fn is_write_once(parameters: &Value) -> bool {
     parameters["nodes"].is_number()
 }
@@ -80,8 +80,8 @@ fn free_play(about: &About, parameters: &Value) -> FreePlay {
         ),
         _ => (&["wx", "ry", "wy", "rx"], REGISTER_OPERATIONS),
     };
-    // Only the default instance gets long workloads. The guarantees of another instance may hold
-    // only for its own short workloads.
+    // Give the clients long lists of operations, but only in the default instance. Other instances
+    // keep their short lists, because their properties may not hold for different operations.
     if about.instance == "default" {
         let client = |process: usize| {
             let own = operations.iter().cycle().skip(2 * process).take(count);

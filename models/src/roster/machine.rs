@@ -1,4 +1,4 @@
-//! The replicated state: the values that were written, and the members.
+//! The replicated state machine. It stores the written values and the cluster's membership.
 
 use quorate::raft::{self, ENTRY_BYTES, Encoding, Raft, StateMachine, WithMembers};
 use quorate::roster::{Changes, Update};

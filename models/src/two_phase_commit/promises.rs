@@ -1,4 +1,5 @@
-//! Checks the precondition of each message and output of two-phase commit.
+//! Checks that a process sends a message or emits an output only when two-phase commit allows it.
+//! For example, the coordinator may commit only after every participant has voted Yes.
 //!
 //! These properties restate the protocol independently of [`quorate::two_phase_commit::Rules`].
 
@@ -36,7 +37,6 @@ pub(super) fn add<P: AnyTwoPhaseCommit>(checked: &mut Claimed<Model<P>>) {
     promise(checked, FORCES, forces_first);
 }
 
-/// The coordinator's open transactions. The result is empty if `state` is a participant's.
 fn open(state: &State) -> impl Iterator<Item = (TransactionId, &Progress)> {
     let transactions = match state {
         State::Coordinator(coordinator) => Some(&coordinator.transactions),

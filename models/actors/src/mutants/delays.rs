@@ -1,4 +1,4 @@
-//! Mutants for random simulation, one per model. Each names a cluster size and a violated property.
+//! Mutants for random simulation, one per model.
 
 use quorate::protocol::{Input, Protocol};
 use quorate::replicated_log::Timer;

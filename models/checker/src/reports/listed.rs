@@ -12,7 +12,8 @@ pub struct InstanceSummary {
     pub instance: &'static str,
     /// The instance's purpose, in a line.
     pub summary: &'static str,
-    /// The flags that override the default parameters. Empty unless flags define the instance.
+    /// The command-line flags that turn the default parameters into this instance's parameters.
+    /// Empty if the parameters were passed directly to `Instance::new`.
     pub flags: String,
     /// Whether this instance is checked when the user names no instance.
     pub by_default: bool,

@@ -1,5 +1,8 @@
-//! Parses Jepsen's `history.txt` and `jepsen.log`. An event has the columns process, type, function
-//! and value, and optionally an error. In a log, the event follows its logger's name.
+//! Parses Jepsen's `history.txt` and `jepsen.log`.
+//!
+//! Both files write an event as columns, such as `0 :invoke :read nil`: the process, the type, the
+//! function, the value and an optional error. In `jepsen.log`, the columns follow a prefix such as
+//! `INFO jepsen.util -`.
 
 use std::borrow::Cow;
 
@@ -114,8 +117,10 @@ fn logged_event(line: &str) -> Option<&str> {
     (has_type(message) || is_numbered()).then_some(message)
 }
 
-/// Parses one event into `fields`. `columns` is a suffix of `text[..columns_end]`. The returned
-/// flag is true if the event ends in unstructured text, such as an error message.
+/// Parses the event on the first line of `text` into `fields`. `columns` is that line without any
+/// logging prefix, and `columns_end` is the offset in `text` at which the line ends.
+///
+/// The returned flag is true if the event ends in unstructured text, such as an error message.
 fn event<'a>(
     text: &'a str,
     columns: &'a str,

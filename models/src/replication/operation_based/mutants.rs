@@ -6,8 +6,10 @@ use quorate::replication::operation_based::{Durable, ObservedRemoveSet, Record, 
 use super::Objects;
 use crate::mutant::{self, unforced, wrong_rule};
 
-/// The OR-set protocol. Most kinds of mutant are defined only for this CRDT. Mutants that override
-/// a `Rules` method work with the others too.
+/// The protocol that replicates observed-remove sets (OR-sets).
+///
+/// A mutant that overrides a `Rules` method works with the other CRDTs too. All other mutants work
+/// only with OR-sets.
 pub type AnySets = Objects<ObservedRemoveSet<char>>;
 /// A mutant of the operation-based CRDTs.
 pub type Mutant = mutant::Mutant<&'static dyn Rules, AnySets>;

@@ -12,8 +12,8 @@ use crate::ids::state::State;
 use crate::ids::{Action, Id, IdSystem, Scratch};
 use crate::model::shown::OfSystem;
 
-/// Finds each property's kind, and the parts of a state that its predicates read. A predicate
-/// reveals those only when it runs, so this function calls each one once.
+/// Finds out which parts of a state each property reads. A property's predicates declare what they
+/// read only when they are called, so this function calls every predicate once.
 pub(super) fn outlines<M: OfSystem>(
     model: &M,
     properties: &[Property<M>],

@@ -1,4 +1,7 @@
 //! The assumptions of a model about its network, disks, timers and faults.
+//!
+//! Most limits disable the actions that would exceed them. For example, no process can crash once
+//! `crashes` is used up. The limits `copies_max` and `link_max` can drop messages instead.
 
 use clap::{ArgAction, Args, ValueEnum};
 use serde::Serialize;
@@ -47,14 +50,13 @@ pub enum FullLinks {
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Campaigns {
-    /// Live processes take turns, which models randomised timeouts.
+    /// Live processes campaign in turn, which models randomised timeouts.
     InTurn,
     /// Only the first live process campaigns, which models a stable leader.
     Leader,
 }
 
-/// The network, disks, timers and faults of a model. Most limits disable the actions that would
-/// exceed them. The limits on duplicates and link capacity can drop messages instead.
+/// The network, disks, timers and faults of a model.
 #[derive(Args, Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Environment {
     /// Delivery guarantees of the network
@@ -93,7 +95,7 @@ pub struct Environment {
     /// When records become durable
     #[arg(long, value_enum)]
     pub disk: Disk,
-    /// Number of pending records at which a process waits for its disk
+    /// Number of unflushed writes at which a process waits for its disk
     #[arg(long, value_name = "COUNT")]
     pub pending_max: u8,
     /// When timers fire
@@ -101,8 +103,8 @@ pub struct Environment {
     pub timers: Timers,
     /// Which processes start elections when timers are accurate
     ///
-    /// In Stateright's ActorModel, `leader` also applies to timers that never become accurate: then
-    /// only the first process campaigns.
+    /// In Stateright's ActorModel, if timers never become accurate, `leader` lets only the first
+    /// process start elections.
     #[arg(long, value_enum)]
     pub campaigns: Campaigns,
     /// Partial synchrony: eventually faults stop and timers are accurate
@@ -144,8 +146,9 @@ impl Environment {
         *faults += u8::from(*faults < Self::UNLIMITED - 1);
     }
 
-    /// True if only the first process of an [`ActorSystem`](crate::ActorSystem) may start
-    /// elections. This restriction does not apply to a plain `System`.
+    /// Whether these settings forbid all processes but the first to start elections.
+    /// [`ActorSystem`](crate::ActorSystem) enforces that restriction, but a plain `System` ignores
+    /// it.
     pub fn has_one_campaigner(&self) -> bool {
         self.campaigns == Campaigns::Leader && self.timers != Timers::Accurate && !self.stabilises
     }

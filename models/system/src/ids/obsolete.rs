@@ -1,5 +1,7 @@
-//! Removes obsolete messages from states, along with messages that the model always loses.
-//! `reductions::forgetting` explains when that is sound.
+//! Removes two kinds of messages from states: obsolete messages, which can no longer have an
+//! effect, and messages that `Application::is_lost` tells the network to drop.
+//!
+//! `reductions::forgetting` explains when it is sound to remove obsolete messages.
 
 use quorate::protocol::ProcessId;
 
@@ -8,8 +10,10 @@ use super::index::ID_BITS;
 use super::state::{VIEW, parts, parts_mut};
 use super::{Id, IdSystem, Message, RuleOperand, Scratch};
 
-/// The messages that a step may have made obsolete. Only the states of a message's sender, its
-/// receiver and the application matter, and a step changes at most one process.
+/// The messages that must be tested again after a step, because they may now be obsolete.
+///
+/// Whether a message is obsolete depends only on the states of its sender, its receiver and the
+/// application. A step changes at most one process, so many messages need no new test.
 #[derive(Clone, Copy)]
 pub(super) enum Touched {
     All,
@@ -20,11 +24,12 @@ pub(super) enum Touched {
     Outbox(ProcessId),
 }
 
-/// The states of the processes and of the application.
+/// `(the id of each process's state, the id of the application's state)`.
 type Nodes<'a> = (&'a [Id], Id);
 
 impl IdSystem<'_> {
-    /// Removes the messages in `touched` that are obsolete or that the model always loses.
+    /// Removes each message in `touched` that is obsolete, or for which `Application::is_lost` is
+    /// true.
     #[inline]
     pub(super) fn forget(&self, state: &mut [Id], touched: Touched, scratch: &mut Scratch) {
         if !self.tables.forgetting.is_on {
@@ -50,8 +55,6 @@ impl IdSystem<'_> {
         }
     }
 
-    /// Removes the obsolete and lost messages from outbox `id`, and returns the new outbox. If
-    /// `receiver` is given, only messages to that process are removed.
     #[inline(always)]
     fn sweep(
         &self,
@@ -73,8 +76,9 @@ impl IdSystem<'_> {
         id
     }
 
-    /// Whether the receiver's state allows some rule to discard the message as obsolete. Always
-    /// `false` if the model keeps obsolete messages.
+    /// A rule declares a message obsolete if the sender, the receiver and the application each meet
+    /// a condition. Returns whether the receiver of `message` meets its condition in some rule.
+    /// Always `false` if the model keeps obsolete messages.
     pub(super) fn is_past_for_receiver(
         &self,
         state: &[Id],
@@ -111,8 +115,9 @@ impl IdSystem<'_> {
         rules != 0
     }
 
-    /// Tests the rules for obsolete messages on one state (`part`) of the sender, receiver or
-    /// application. Returns a bit mask of the rules that match.
+    /// Each rule for obsolete messages has three conditions: on the sender, the receiver and the
+    /// application. `operand` selects one of the three, and `part` is the id of the state to test.
+    /// Bit `i` of the result is set if the selected condition of rule `i` holds.
     #[inline(always)]
     fn past(&self, message: Id, operand: RuleOperand, part: Id, scratch: &mut Scratch) -> u64 {
         let cached = scratch.past.get(message, operand, part);
@@ -135,14 +140,15 @@ impl IdSystem<'_> {
     }
 }
 
-/// A direct-mapped cache for the results of the rules for obsolete messages. Each slot packs a key
-/// and a result into one `u64`. Entries for the same process state are adjacent in memory, because
-/// a step looks up several messages of one process.
+/// A direct-mapped cache for the results of `IdSystem::past`. Each slot packs a key and a result
+/// into one `u64`. Slots for the same process state are adjacent in memory, because a step looks up
+/// several messages of one process.
 #[derive(Default)]
 pub(super) struct RuleCache(Slots<u64>);
 
 impl RuleCache {
-    /// The number of bits in a slot for the mask of rules. A mask that does not fit is not cached.
+    /// The number of bits that a slot has left for the result, after the key. A result that does
+    /// not fit is not cached.
     const RULE_BITS: u32 = u64::BITS - 2 * ID_BITS - 2;
 
     /// Returns `(key, hash)`. The key is never zero, because zero marks an empty slot.

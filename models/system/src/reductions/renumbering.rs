@@ -1,8 +1,9 @@
 //! Builds quotient models, which treat states as equal up to a renumbering of ballots or terms.
 //!
 //! * **Claim:** states with the same canonical form behave alike, so exploring one suffices.
-//! * **Condition:** such states have equivalent successors, by actions of the same fairness
-//!   classes. They also agree on every property.
+//! * **Condition:** if two states have the same canonical form, then so do their successors, and
+//!   the matching actions have the same fairness class. The two states also agree on every
+//!   property.
 //! * **Checked:** the property `same_steps` compares the steps during the search, for 1 equivalence
 //!   class in 8. It does not compare the values of the model's other properties.
 
@@ -36,7 +37,8 @@ pub fn quotient<P: Protocol + 'static, A: Application<P> + 'static>(
 /// Limits elections until the system stabilises. An election timer may fire only if `allows`
 /// returns true for the sorted list of the state's ballots or terms.
 ///
-/// `allows` must give the same result for all equivalent states. [`same_steps`] checks this.
+/// `allows` must give the same result for all states with the same canonical form.
+/// [`same_steps`] checks this.
 ///
 /// # Panics
 ///
@@ -111,8 +113,10 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> NumberCallbacks for Num
     }
 }
 
-/// A map from old ballots or terms to new ones. Within one system, renumberings with equal hashes
-/// must be the same map.
+/// A map from old ballots or terms to new ones.
+///
+/// A `System` uses the map's hash as a cache key. Two different maps must therefore have different
+/// hashes if they are used with the same system.
 #[derive(Debug)]
 pub struct Renumbering<N> {
     numbers: N,
@@ -120,7 +124,7 @@ pub struct Renumbering<N> {
 }
 
 impl<N: Hash> Renumbering<N> {
-    /// Wraps `numbers`, the map that `System::renumbered` will pass to its callbacks.
+    /// Creates a renumbering from `numbers`, which maps old ballots or terms to new ones.
     pub fn new(numbers: N) -> Self {
         let hash = content_hash(&numbers);
         Self { numbers, hash }
@@ -136,8 +140,8 @@ fn recall_numbers(
 }
 
 impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
-    /// Renames the ballots or terms in `state`. `choose` receives them in sorted order, and returns
-    /// the renaming.
+    /// Renames the ballots or terms in `state`, using the renaming that `choose` returns. `choose`
+    /// receives the state's ballots or terms in sorted order, and the remaining fault budget.
     pub fn renamed(
         &self,
         state: &SystemState<P, A>,
@@ -167,7 +171,6 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         self.typed(&ids)
     }
 
-    /// Applies `replace` to a message's payload, and returns the id of the result.
     fn with_message(&self, id: Id, replace: &dyn Fn(&P::Message) -> P::Message) -> Id {
         let envelope = self.envelope(id);
         let (from, to, message) = (envelope.from, envelope.to, replace(&envelope.message));
@@ -185,7 +188,8 @@ impl<P: Protocol + 'static, A: Application<P> + 'static> System<P, A> {
         recall_numbers(memo, self.id_of_process(process), || list(&process))
     }
 
-    /// Like `numbers_in_process`, but for a message. The result is cached per message.
+    /// Returns the ballots or terms in a message, as computed by `list`. The result is cached per
+    /// message, so all calls on one system must pass the same function as `list`.
     pub fn numbers_in_message(
         &self,
         envelope: Interned<Envelope<P::Message>>,

@@ -33,7 +33,8 @@ impl Edge {
     }
 }
 
-/// A fairness class. Fairness is strong: an action that is enabled infinitely often must be taken.
+/// A fairness class: edges with the same class count as the same action for fairness. Fairness is
+/// strong, so an action that is enabled infinitely often must be taken.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Class {
     /// The kind of action. Renaming the processes does not change it.

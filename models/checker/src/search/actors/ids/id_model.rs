@@ -1,4 +1,5 @@
-//! Defines the interface between the searches and a model's own types.
+//! The searches represent actor states and messages by integer ids. The trait `IdModel` lets a
+//! search run the user's model on those ids, without knowing the model's types.
 
 use std::any::Any;
 
@@ -11,11 +12,10 @@ use crate::search::actors::model::Mark;
 use crate::search::actors::model::span::Span;
 use crate::search::synchronous::Mask;
 
-/// A state without its messages in flight: the ids of the history and of each actor's local state.
-/// [`super::network`] defines the layout.
+/// A global state without its messages in flight. It holds the id of each actor's local state, and
+/// the id of Stateright's history variable. [`super::network`] defines the layout.
 pub type Tuple = SmallVec<[Id; 16]>;
 
-/// The ids of the actors' local states in a `Tuple`.
 pub fn locals(tuple: &[Id]) -> &[Id] {
     &tuple[LOCALS..]
 }
@@ -115,15 +115,18 @@ pub trait IdModel: Send {
     fn initial(&self) -> (&[Id], &[Id]);
     /// The timeouts and random choices that are enabled in the local state `local`.
     fn inputs(&mut self, local: Id) -> Vec<Input>;
-    /// Returns `None` if the model takes no step. The caller fills in [`Outcome::violated`].
+    /// Runs an actor's handler for `input` in the local state `local`. Returns `None` if the model
+    /// skips the step as a no-op. The caller fills in [`Outcome::violated`].
     fn step(&mut self, local: Id, input: Input) -> Option<Outcome>;
     fn recorded(&mut self, history: Id, record: Record) -> Id;
     /// Whether `record` would change any of the histories interned so far.
     fn changes_some_history(&self, record: Record) -> bool;
     /// The number of histories interned so far.
     fn histories(&self) -> usize;
-    /// Applies each list of updates to each of the first `count` interned histories. The result is
-    /// indexed by list, then by history. `None` means that the updated history is not one of those.
+    /// Applies each list of updates to each interned history whose id is below `count`.
+    ///
+    /// `result[l][h]` is the id of the history that list `l` produces from history `h`. It is
+    /// `None` if the produced history has no id below `count`.
     fn known_histories_after(
         &self,
         lists: &mut dyn Iterator<Item = &[Record]>,
@@ -134,7 +137,8 @@ pub trait IdModel: Send {
     /// Hashes the value behind `id`. Unlike the id, the hash does not depend on thread timing.
     fn hash(&self, part: Part, id: Id) -> u64;
     fn storage_hash(&self, local: Id) -> u64;
-    /// Estimates the size in bytes of a state without its messages, by counting the bytes hashed.
+    /// Estimates the total size of the values whose ids are in `tuple`. The estimate is the number
+    /// of bytes that the values feed to a hasher.
     fn size(&self, tuple: &[Id]) -> usize;
     fn state(&self, local: Id) -> &dyn Any;
     fn history(&self, id: Id) -> &dyn Any;
@@ -151,8 +155,11 @@ pub trait IdModel: Send {
     /// Whether the timer may fire. Returns `None` if the model has no `due` predicate.
     fn is_due(&self, running: &[Id], timeout: Id) -> Option<bool>;
     fn goals(&self, running: &[Id]) -> Goals;
-    /// Returns whether `state` is within the model's boundary, and the `open` properties for which
-    /// it is an example or a counterexample. The actors in `down` count as crashed.
+    /// Evaluates the properties that the mask `open` selects. The actors in `down` count as
+    /// crashed.
+    ///
+    /// Returns the result of Stateright's `within_boundary`, and the mask of the properties for
+    /// which `state` is an example or a counterexample.
     fn evaluate(&mut self, state: (&[Id], &[Id]), down: &[usize], open: Mask) -> (bool, Mask);
 
     /// Whether a step has set a timer to an unsupported duration, such as zero.

@@ -3,7 +3,8 @@
 //! * **Claim:** states that differ only by a permutation of the actors behave alike, so the search
 //!   needs only one of them.
 //! * **Condition:** permuting actors is a group action that commutes with every model function.
-//! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument.
+//! * **Check:** [`Cache`] calls each function on every *image* (permuted copy) of its argument,
+//!   and checks that the result is permuted in the same way.
 //!   Functions that read a whole state may be checked only on a [sample](COMPARISONS_MAX) of
 //!   states. `ObsoleteMessages::check` covers the predicate that declares messages obsolete.
 
@@ -23,8 +24,9 @@ use super::{Cache, at};
 use crate::search::actors::model::Mark;
 use crate::search::distinct::lock;
 
-/// After this many comparisons with permuted states, the symmetry check samples one state in
-/// [`SAMPLE_EVERY`]. Sampling applies only with more than [`ALWAYS_COMPARED_MAX`] permutations.
+/// To check that a model is symmetric, the search compares states with their permuted copies. After
+/// this many comparisons, it checks only one state in [`SAMPLE_EVERY`]. If there are at most
+/// [`ALWAYS_COMPARED_MAX`] permutations, it keeps checking every state.
 const COMPARISONS_MAX: usize = 1 << 22;
 const ALWAYS_COMPARED_MAX: usize = 6;
 const SAMPLE_EVERY: usize = 256;
@@ -40,18 +42,18 @@ pub type KnownStep = ((Id, Input), Option<Arc<Outcome>>);
 /// One thread's cache of orbits. A value's orbit lists its image under every permutation.
 #[derive(Default)]
 pub struct Orbits {
-    /// Caches each value's orbit, and the value's position in it.
+    /// The cached results of `Cache::orbit`. Each of the four kinds of `Part` has two tables: one
+    /// for single values, and one for sets of values.
     places: [Vec<Option<(u32, Permutation)>>; 8],
     /// The values of all orbits, with their hashes.
     images: Vec<(Id, u64)>,
     renamed: Arc<Mutex<Renamed>>,
     /// The number of states considered for a symmetry check so far, which drives the sampling.
     tuples: usize,
-    /// The timeout events that `Cache::note` has already recorded for the report.
+    /// The timeouts that were already passed to `Cache::note`, so that it can skip repeated calls.
     pub noted: HashSet<(Mark, Input)>,
 }
 
-/// Selects a table of `Orbits::places`. Single values and sets of values have separate tables.
 #[inline]
 fn table(part: Part, id: Id) -> usize {
     2 * part as usize + usize::from(id >= SET)
@@ -158,8 +160,11 @@ impl Cache {
         })
     }
 
-    /// Keeps the permutations in `among` that make the state `tuple` lexicographically smallest.
-    /// Each actor's sort key is `(is down, hash of local state)`. The history's hash breaks ties.
+    /// `among` holds candidate permutations. Keeps only the candidates that map the state `tuple`
+    /// to the smallest permuted state.
+    ///
+    /// States are compared actor by actor, on the key `(is down, hash of local state)`. The hash of
+    /// the history variable breaks ties.
     #[inline]
     pub fn keep_least(&mut self, tuple: &[Id], down: &[usize], among: &mut Permutations) {
         let actors = locals(tuple).len();
@@ -186,7 +191,9 @@ impl Cache {
         }
     }
 
-    /// Returns the permutations for one state's symmetry check, or none if sampling skips it.
+    /// To check that the model is symmetric, the caller compares a state with permuted copies.
+    /// Returns the permutations to use. A large search checks only a sample of its states, and gets
+    /// an empty range for the other states.
     pub(super) fn compared(&mut self) -> std::ops::Range<Permutation> {
         let (order, tuples) = (self.group.order(), self.orbits.tuples);
         self.orbits.tuples += 1;
@@ -212,7 +219,8 @@ impl Cache {
         image
     }
 
-    /// Computes a step under every permutation, and checks that the outcomes are symmetric.
+    /// Computes a step under every permutation of the actors. Checks that permuting `local` and
+    /// `input` permutes the step's outcome in the same way.
     pub(super) fn compared_steps(&mut self, local: Id, input: Input) -> SmallVec<[KnownStep; 6]> {
         let mut all = SmallVec::<[KnownStep; 6]>::new();
         for by in self.group.all() {
@@ -253,7 +261,8 @@ impl Cache {
         own
     }
 
-    /// Whether `timeout` may fire. `running` is the global state with crashed actors set to `NONE`.
+    /// Whether `timeout` may fire in the global state `running`. In `running`, the local state of
+    /// each crashed actor must be `NONE`.
     pub fn is_due(&mut self, running: &[Id], timeout: Id) -> bool {
         let Some(own) = self.model.is_due(locals(running), timeout) else {
             return true;

@@ -9,7 +9,6 @@ use super::{PartialSynchrony, PhasedAction, State, crashed, running};
 use crate::search::actors::model::types::{Action, CheckableActor, History};
 
 impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
-    /// Whether liveness property `index` is waiting for its goal in `state`.
     pub(in crate::search::actors) fn is_waiting(&self, state: &State<A, H>, index: usize) -> bool {
         match self.obligation_of[index] {
             Some(obligation) => state.pending[obligation],
@@ -39,8 +38,11 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         }
     }
 
-    /// Whether a liveness property applies in `state`. The system must have stabilised, with the
-    /// property's client (if any) and with a set of crashed actors that the property tolerates.
+    /// Whether liveness property `index` must hold on the run that has reached `state`.
+    ///
+    /// A property can declare a client that keeps sending requests (`Liveness::with_client`). Such
+    /// a property applies only to runs in which that client is active. Any other property applies
+    /// only to runs without such a client.
     pub(in crate::search::actors) fn applies(&self, state: &State<A, H>, index: usize) -> bool {
         let liveness = &self.liveness[index];
         state.is_stable
@@ -56,7 +58,6 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(self.durations().duration(stopwatch.waits[index].longest?))
     }
 
-    /// Whether the run ending in `state` has missed the deadline of `property`.
     pub(crate) fn is_overdue(&self, state: &State<A, H>, property: &str) -> bool {
         let liveness = self.liveness.iter().find(|it| it.name == property);
         let deadline = liveness.and_then(|it| it.deadline);
@@ -76,7 +77,8 @@ impl<A: CheckableActor, C, H: History> PartialSynchrony<A, C, H> {
         Some(self.durations().duration(now).saturating_add(*after))
     }
 
-    /// Lists each timer with its earliest and latest expiry time. Empty before stabilisation.
+    /// Lists each timer with its earliest and latest expiry time. Time counts from the global
+    /// stabilisation time (GST), and the list is empty before GST.
     pub(crate) fn expiries<'a>(
         &'a self,
         state: &'a State<A, H>,

@@ -1,4 +1,7 @@
-//! Turns search results (`findings`) into model runs (`replay`), then verdicts (`conclusions`).
+//! Turns the results of a search into a verdict for each property.
+//!
+//! `findings` holds the results, `replay` rebuilds them as runs of the model, and `conclusions`
+//! derives the verdicts.
 
 pub mod conclusions;
 pub mod findings;
