@@ -18,7 +18,8 @@ pub struct Exhibit {
     pub mutant: &'static str,
     /// The model of that mutant.
     pub model: &'static str,
-    /// The bug reports, best first. Each is a repository and an issue or pull request number.
+    /// Reports of the bug, each as a repository and an issue or pull request number. The main
+    /// report comes first.
     pub seen: &'static [(&'static str, u32)],
     /// Whether Quorate had the bug itself.
     pub here: bool,

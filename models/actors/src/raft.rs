@@ -20,8 +20,8 @@
 //! The handlers are in `src/raft/`: [`election.rs`], [`replication.rs`] and [`commitment.rs`]. Each
 //! of their decisions is one of the [`Rules`].
 //!
-//! In this model, all servers compete, and the client sends each command to every server. The
-//! [assumptions](crate#assumptions) are the same for every model in this crate.
+//! In this model, any server may start an election, and the client sends each command to every
+//! server. The [assumptions](crate#assumptions) are the same for every model in this crate.
 //!
 //! [`election.rs`]: ../../src/quorate/raft/election.rs.html
 //! [`replication.rs`]: ../../src/quorate/raft/replication.rs.html
@@ -43,7 +43,7 @@ use quorate_checker::{Liveness, ModelCheck, Running};
 use serde::Serialize;
 use stateright::actor::{ActorModel, Envelope, Id, LossyNetwork, Network};
 
-/// The protocol that the nodes run. `Register` keeps every command that it has applied.
+/// The protocol that the nodes run. Its state machine, `Register`, records every applied command.
 pub type Raft = raft::Raft<Register, &'static dyn Rules>;
 
 type Server = raft::State<Register>;
@@ -51,7 +51,8 @@ type Log = raft::Log<u8>;
 
 /// Builds the actors, their network and their faults, without properties.
 pub fn model(size: Size, code: Code<Raft, dyn Rules>) -> ActorModel<Node<Raft>, (), History> {
-    // Keep the flow-control window minimal, so that a leader stalls if it fails to free a slot.
+    // Allow a leader only as many unacknowledged messages as it needs. If a bug leaks a slot of
+    // this flow-control window, the leader then stalls, and the liveness check can detect the bug.
     let limits = Limits {
         in_flight_messages_max: size.commands.max(1).into(),
         message_bytes_max: if size.single_entries {
@@ -196,8 +197,11 @@ pub(crate) fn leads(server: &Server) -> bool {
     matches!(server.role, Role::Leader(_))
 }
 
-/// The term that `--terms` limits. A pre-candidate counts as being in its next term, so the limit
-/// stops it before it requests pre-votes. Stopping it later would block deliveries.
+/// The term that is compared with the `--terms` bound.
+///
+/// Liveness cannot be checked if the bound disables the delivery of a message. A pre-candidate
+/// increments its term when the deciding pre-vote is delivered. So a pre-candidate counts as being
+/// in its next term already, and the bound disables its election timeout instead.
 fn target_term(server: &Server) -> Term {
     match server.role {
         Role::PreCandidate { .. } => server.term + 1,
@@ -266,9 +270,12 @@ fn applied(server: &Server) -> Register {
 
 // Liveness
 
-/// The time limit for liveness. Before the most up-to-date server wins, it may lose one election to
-/// a higher term, and vote for one rival. With `--deployed`, an old leader first takes four
-/// timeouts to step down, and each failed election doubles the timeouts.
+/// How long the servers may take to elect a leader after the network stabilises.
+///
+/// The server with the most up-to-date log may need three election timeouts to win. Its first
+/// election may fail because another server has a higher term. It may then vote for a rival, which
+/// restarts its timer. With `--deployed`, an old leader first takes four timeouts to step down, and
+/// each failed election doubles the timeouts.
 fn deadline(size: Size) -> Duration {
     let timeouts = size.settings.timeouts();
     let back_off = 1 << timeouts.raft_doublings(size.terms.into());
@@ -281,8 +288,8 @@ fn deadline(size: Size) -> Duration {
     stepping_down + longest * size.servers.max(3).into()
 }
 
-/// True if all running servers share one leader's term and log, and have committed the whole log.
-/// The log need not contain a command, because the network may lose every request.
+/// True if all running servers have the leader's term and log, and have committed the whole log.
+/// This goal does not require a client's command in the log, because every request may be lost.
 fn is_settled(running: &Running<'_, Node<Raft>>) -> bool {
     let Some((_, leader)) = running.iter().find(|(_, it)| leads(it)) else {
         return false;
@@ -341,7 +348,8 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
         });
     }
     let check = check
-        // A server ignores these responses from now on, so the search can forget them.
+        // The search may discard a response that its receiver will always ignore, such as a vote
+        // from an earlier term.
         .spent(|server, message| {
             use raft::Message::{Appended, NotAppended, StaleTerm, Vote};
             let is_candidate = matches!(server.role, Role::Candidate { .. });
@@ -356,7 +364,8 @@ fn with_hints(mut check: Check<Raft, History>, size: Size) -> Check<Raft, Histor
                 _ => false,
             }
         })
-        // For `--rounds`: a term affects later terms only through the logs and the commits.
+        // `--rounds` searches one term at a time. It needs each server's term, and the data that
+        // later terms depend on: the logs, the commit indexes and the committed entries.
         .rounds(|server| server.term, |server| (log(server), server.commit))
         .history_key(|history| history.committed.clone());
     if size.rounds {

@@ -40,8 +40,8 @@
 //! * `assumption "…"`: A modelling assumption in prose, such as which faults can occur. `prove`
 //!   only prints it.
 //! * `initially "…" FORMULA`: A condition on the initial state. A relation starts empty unless such
-//!   a condition mentions it. The other relations may begin with any tuples that satisfy all
-//!   conditions.
+//!   a condition mentions it. A relation that is mentioned may start with any contents that satisfy
+//!   all the conditions.
 //! * `action NAME(x: SORT, …)`: An action. Its `require "…" FORMULA`, `remove` and `add` lines
 //!   follow in this order.
 //! * `add NAME(…) if FORMULA`: Adds the matching tuples; `remove` removes them. The optional
@@ -74,8 +74,9 @@
 //!   steps with 4 elements of each sort, or until a search takes over 10 s. The warning states the
 //!   largest bounds that were fully searched.
 //!
-//! A solver timeout or *unknown* answer causes a warning in a check for unnecessary guards, and in
-//! every bounded search but the smallest. In any other query, it makes the proof fail.
+//! If the solver times out or answers *unknown*, the proof normally fails. Two kinds of query give
+//! only a warning instead: the check for unnecessary guards, and a bounded search with larger
+//! bounds than the initial ones.
 
 mod counterexample;
 mod evaluate;

@@ -34,7 +34,8 @@ impl<'a> Query<'a> {
         }
     }
 
-    /// The declarations and assertions, without `check-sat`. [`Script::new`] explains `sizes`.
+    /// The query as SMT-LIB text, without the final `check-sat`. If `sizes` is given, it bounds the
+    /// number of elements of each sort.
     pub fn script(&self, sizes: Option<&[Element]>) -> String {
         let mut script = Script::new(self.specification, sizes);
         match self.start {

@@ -25,8 +25,9 @@ use crate::refinable::settles;
 use crate::system::System;
 use crate::system::refinement::refine;
 
-/// The keep-alive that the receiver sees while `message` is still arriving, or `None` if such a
-/// message can never be large.
+/// A large message takes long to arrive. Meanwhile, the receiver gets a small keep-alive message,
+/// so that it does not time out. Returns the keep-alive for `message`, or `None` if `message` would
+/// be small in a real cluster too.
 fn keep_alive(message: &Message<Register>) -> Option<Message<Register>> {
     match message {
         Message::Accept { entries: none, .. } | Message::Promise { votes: none, .. }
@@ -62,7 +63,8 @@ impl Declaration for MultiPaxosEntry {
         Ok(in_system(move || {
             let environment = parameters.environment.clone();
             let mut paxos = paxos();
-            // Keep-alives use the `effects` hook, so omit them if a mutant already uses that hook.
+            // `paxos.effects` holds at most one function that rewrites a step's effects. If a
+            // mutant already injects its bug that way, the model runs without keep-alives.
             if parameters.keep_alives && paxos.effects.is_none() {
                 paxos.effects = Some(|_, _, effects| announce(effects, keep_alive));
             }

@@ -26,7 +26,7 @@ pub trait AnyPaxos: Like<Paxos<Value>> + 'static {
 pub(super) type ModelState<P> = SystemState<P, Clients>;
 
 properties! {
-    /// All reports of a chosen value agree, from all processes and at all times.
+    /// No two processes ever learn different values, and no process learns two values.
     pub AGREEMENT = "agreement: one value is learned, by all and for ever",
         title "Agreement: at most one value is ever learned";
     /// A value that is reported as chosen was proposed.
@@ -41,7 +41,7 @@ properties! {
     /// A ballot proposes one value.
     pub ONE_VALUE_A_BALLOT = "a ballot proposes one value",
         title "Each ballot proposes at most one value";
-    /// An acceptor sends a promise or a vote only after it is durable.
+    /// An acceptor makes each promise or vote durable before sending it.
     pub ANSWERS_ARE_DURABLE = "what an acceptor has answered is on its disk",
         title "An acceptor persists its state before it responds";
     /// An acceptor's promised ballot never decreases, even across a crash.
@@ -96,8 +96,8 @@ pub fn properties<P: AnyPaxos>(parameters: &Parameters) -> Vec<Property<Model<P>
             scoped::processes(Any, is_rejected),
         ));
     }
-    // The following properties inspect past messages. Only a lossless `NetworkKind::Set` keeps
-    // every message until it is obsolete.
+    // The following properties read the network to learn which messages were sent earlier. That
+    // works only on a lossless `NetworkKind::Set`, which keeps messages after delivering them.
     if environment.network == NetworkKind::Set && environment.drops == 0 {
         properties.extend([
             Property::holds(CHOSEN_ONCE, scoped::recorded(All, is_chosen_once)),
@@ -145,7 +145,7 @@ pub(super) fn agree<P: AnyPaxos>(_: &Model<P>, view: &View) -> bool {
     view.values().len() <= 1
 }
 
-/// The messages in flight, which include every Accept and Accepted ever sent.
+/// Every `Accept` and `Accepted` sent so far. The model's network keeps them after delivery.
 type Sent = [Interned<Envelope<Message<Value>>>];
 
 /// The ballot and value of every proposal ever sent.
@@ -225,7 +225,8 @@ fn answers_are_durable<P: AnyPaxos>(
     }
 }
 
-/// The promised ballot never decreases, on disk or in memory. Recovery reloads it from disk.
+/// The promised ballot never decreases, on disk or in memory. A crash erases the memory, so an
+/// acceptor that has just recovered is compared with the ballot on its disk.
 pub(super) fn promises_grow<P: AnyPaxos>(before: &Process<P>, now: &Process<P>) -> bool {
     let knows = match now.state() {
         Some(State::Acceptor(acceptor)) => acceptor.promised,
@@ -247,7 +248,6 @@ fn proposers<P: AnyPaxos>(
     })
 }
 
-/// If `process` is a proposer waiting to retry, returns (highest ballot seen, own ballot).
 fn waiting<P: AnyPaxos>(process: &Process<P>) -> Option<(Option<Ballot>, Option<Ballot>)> {
     match process.state()? {
         State::Proposer(proposer) => match proposer.progress {

@@ -50,7 +50,7 @@ pub struct Clients {
     pub rounds: u64,
     /// Whether nodes exchange `Decision` messages. Otherwise they learn only from `Accepted`.
     pub decisions: bool,
-    /// Whether a read that times out proposes the value that it has found.
+    /// Whether a read can time out. The reading node then proposes the value that it has found.
     pub reads_again: bool,
     /// Whether obsolete messages are discarded.
     pub forgets_spent: bool,
@@ -63,8 +63,10 @@ impl Clients {
         asked.any(|(asked, _)| *asked == node) || self.asked_again == Some(node)
     }
 
-    /// Whether `node` would ignore a `Decision`. Until it would, its old requests still matter,
-    /// because a peer may answer them with a `Decision`.
+    /// True if `node` can learn nothing from a `Decision` message.
+    ///
+    /// A peer may answer even an outdated request with a `Decision`. So the search must keep the
+    /// outdated requests of `node` in the network while this function returns `false`.
     fn is_answered_in_vain<P: AnyRegisters>(&self, node: Knowledge<'_, P>) -> bool {
         !self.decisions || has_written(node, KEY)
     }
@@ -74,8 +76,7 @@ impl Clients {
     }
 }
 
-/// The round of the next ballot that `node` would start in this Paxos instance. `None` unless its
-/// proposer is waiting to retry.
+/// If the proposer on `node` is waiting to retry, returns the round of its next ballot.
 pub(crate) fn next_round(node: ProcessId, decree: &Decree<Value>) -> Option<u64> {
     let paxos::State::Proposer(proposer) = decree.role(Role::Proposer) else {
         return None;
@@ -220,10 +221,12 @@ impl<P: AnyRegisters> Application<P> for Clients {
 
     const SPENDS_BY_VIEW: bool = true;
 
-    /// A read's messages can be obsolete only after its client has invoked the read.
+    /// Lets the search discard a read's `Poll` and `Vote` messages only if `history` shows that the
+    /// client has invoked the read.
     ///
-    /// The node's state cannot show this, because it looks the same before and after a read. A
-    /// client never repeats a read, even if the read is lost in a crash.
+    /// These messages are obsolete once the read is over. But a node's state looks the same before
+    /// and after a read, so only `history` can tell the two apart. A read that is over never starts
+    /// again, because a client does not retry a read, even after a crash.
     fn is_past_for_view(
         &self,
         _: usize,
@@ -272,8 +275,8 @@ properties! {
     /// The records on disk match the durable state.
     pub READS_BACK = "whoever comes up again finds what it believes durable",
         title "Recovery restores exactly the durable state";
-    /// All nodes hold the same value at every moment. This is sometimes called strong consistency;
-    /// a linearizable register does not need it.
+    /// All nodes hold the same value at every moment. This is sometimes called strong consistency.
+    /// A register can be linearizable without having this property.
     pub SAME_EVERYWHERE = "all nodes hold the same at every moment",
         title "All running nodes hold the same value at all times",
         reason "A chosen value reaches the nodes by messages, so one node learns it before \
@@ -345,7 +348,6 @@ pub fn model<P: AnyRegisters>(parameters: &Parameters, protocol: P) -> Claimed<M
     }
 }
 
-/// The value that a node knows to be chosen; `None` if it knows none.
 fn held(knows: &State<Key, Value>) -> Option<Value> {
     match knows.get(&KEY)? {
         Register::Chosen(value) => Some(*value),

@@ -1,5 +1,5 @@
-//! Register mutants. Each names the property that it violates and an instance that detects it.
-//! Mutants of the underlying Paxos are in [`crate::paxos::mutants`].
+//! Versions of the register protocol with deliberate bugs, which the checker must detect. Mutants
+//! of the underlying Paxos are in [`crate::paxos::mutants`].
 
 use quorate::paxos;
 use quorate::protocol::{Effect, Protocol};
@@ -24,7 +24,8 @@ impl Mutant {
 type State = <Registers<Key, Value> as Protocol>::State;
 type Effects = Vec<Effect<Registers<Key, Value>>>;
 
-/// If a message matches `sends`, the step sends it without waiting for its writes to be durable.
+/// `effects` are the effects of one step. If the step sends a message that satisfies `sends`, the
+/// node no longer waits for the step's disk writes to be durable.
 fn does_not_wait(effects: Effects, sends: fn(&paxos::Message<Value>) -> bool) -> Effects {
     let is_sent = effects.iter().any(|effect| match effect {
         Effect::Send {
@@ -79,8 +80,9 @@ pub const MUTANTS: &[Mutant] = &[
         instance: "buffered",
         bug: Bug::Effects(accepts_lazily),
     },
-    // This mutant violates agreement but not linearizability. The node that learns the second value
-    // has forgotten its client, so no client sees that value.
+    // This mutant lets nodes learn two different values, which violates agreement. Linearizability
+    // still holds, because no client sees the second value: the node that learns that value has
+    // lost its client's request in a crash.
     Mutant {
         name: "own-promise-not-awaited",
         summary: "a node sends Prepare before its own promise is durable",

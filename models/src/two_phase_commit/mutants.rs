@@ -1,4 +1,4 @@
-//! Two-phase commit mutants. Each names a violated property and an instance that exposes its bug.
+//! Versions of two-phase commit with deliberate bugs, which the checker must detect.
 
 use quorate::protocol::{Effect, ProcessId};
 use quorate::two_phase_commit::{

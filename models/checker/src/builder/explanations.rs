@@ -79,8 +79,8 @@ impl<M: Checkable> Check<M> {
             if let Some((_, kind)) = kinds.find(|(name, _)| *name == property.name) {
                 property.kind = kind;
             }
-            // Follow Stateright: an `eventually` property is not vacuous just because its goal
-            // holds initially. It is vacuous only if the model has no states.
+            // As in Stateright, an `eventually` property passes normally if its goal already holds
+            // in the initial state. Report it as vacuous only if the model has no states.
             property.vacuous &= property.kind != "eventually" || report.states.unique == 0;
             if property.name == SYMMETRIC {
                 (property.kind, property.vacuous) = ("reduction", false);
@@ -111,8 +111,11 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Notes which phases were searched, such as "before stabilisation". Only two verdicts get this
-    /// note: a safety property holds, or a reachability property has no example.
+    /// Some verdicts rest on the search finding nothing: no violation of a safety property, or no
+    /// example of a reachability property. Adds a note to each such verdict that says where the
+    /// search looked, such as "before stabilisation".
+    ///
+    /// `throughout` names the properties that were also checked after the network stabilised.
     pub(super) fn explain_scopes(&self, report: &mut Report, throughout: &[&str]) {
         let Some(phases) = &self.phases else { return };
         let stabilises = report.has_liveness() || !throughout.is_empty();
@@ -156,8 +159,9 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Reports what the user's restrictions on `model` have excluded from the search. Marks a
-    /// property as vacuous if it holds but the restrictions left it untested.
+    /// The user can restrict the search, for example with `within_boundary` or `postpone`. Reports
+    /// what those restrictions excluded. If a property holds but the restrictions left it untested,
+    /// marks the property as vacuous.
     pub(super) fn explain_restrictions(&self, report: &mut Report, model: &M, throughout: &[&str]) {
         let is_cut = report.stop.is_some() && report.stop != Some(Stop::Decided);
         let mut removes_all = is_cut && report.states.unique <= model.init_states().len();
@@ -188,7 +192,8 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds a tip to the first liveness verdict if the check ignores the actors' timer durations.
+    /// Suggests `ModelCheck::with_durations` if the actors give their timers durations but the
+    /// check ignores those durations.
     pub(super) fn suggest_durations(&self, report: &mut CheckReport) {
         let is_decided = |it: &PropertyReport| is_liveness(it.kind) && it.holds.is_some();
         let first = report.properties.iter_mut().find(|it| is_decided(it));
@@ -201,7 +206,6 @@ impl<M: Checkable> Check<M> {
         }
     }
 
-    /// Adds `facts` to `report`. They are the extra results of a subsumption or timed search.
     pub(super) fn explain_facts(
         &self,
         report: &mut Report,
@@ -213,7 +217,8 @@ impl<M: Checkable> Check<M> {
         let is_ordered = (self.phases.as_ref()).is_some_and(|it| (it.orders_links)(&self.model));
         for property in &mut report.check.properties {
             if let Some(refusal) = facts.refused.iter().find(|it| it.name == property.name) {
-                // The first line of `reason` wrongly says that the run hit a bound, so replace it.
+                // The first line of `reason` is a default explanation, which blames a bound.
+                // Replace it with the actual reason why this property is undecided.
                 let run = std::mem::take(&mut property.reason).into_iter().skip(1);
                 property.reason = std::iter::once(refusal.why.clone()).chain(run).collect();
                 if refusal.is_of_tuples {
@@ -255,8 +260,10 @@ impl<M: Checkable> Check<M> {
         report.note_subsumption(tuples, false);
         report.rounds.clone_from(&facts.rounds);
         report.symmetry.clone_from(&facts.symmetry);
-        // The last property states that subsumption was sound. If the search stopped with all other
-        // properties decided, no verdict relies on that: each has a replayed run as evidence.
+        // The checker appends a property of its own, which says that subsumption was sound. Let
+        // that property pass if the search stopped early because all the others were decided. Their
+        // verdicts do not rely on subsumption, because each has a run that was replayed on the
+        // model.
         if report.stop == Some(Stop::Decided)
             && let Some(subsumed) = report.check.properties.last_mut()
         {

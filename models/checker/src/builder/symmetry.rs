@@ -5,7 +5,8 @@ use itertools::Itertools;
 use crate::properties::{Checkable, Condition, Property, SYMMETRIC};
 use crate::search::model_stepper::Representative;
 
-/// The symmetry check accepts a state after it has compared this many unmatched successors.
+/// Limits the work of comparing a state with its representative. After this many pairs of states
+/// without a difference, `Symmetry::agrees` assumes that the two behave alike.
 const FOLLOWED_MAX: usize = 64;
 
 struct Symmetry<M: Checkable> {
@@ -23,7 +24,7 @@ pub fn is_symmetric<M: Checkable>(
         properties,
         representative,
     };
-    // Check `from` as well, because an initial state may not be the target of any step.
+    // Checking only `to` would miss an initial state that no step leads to.
     let condition = Condition::every_step(move |model, from, _, to| {
         [from, to]
             .into_iter()
@@ -46,9 +47,10 @@ impl<M: Checkable> Symmetry<M> {
 
     /// Checks that a state and its representative behave alike.
     ///
-    /// The loop pairs up successors of the two states that have equal representatives. It then
-    /// repeats the comparison on the unpaired successors. Those may still be symmetric, because
-    /// ties in Stateright's sort can give symmetric states different representatives.
+    /// Each successor of one state should be symmetric to a successor of the other. Two successors
+    /// count as symmetric if they have the same representative. But symmetric states can get
+    /// different representatives, because of ties in Stateright's sort. So a successor without a
+    /// partner is not yet an error: the loop checks that the leftover successors behave alike too.
     fn agrees(&self, model: &M, state: &M::State) -> bool {
         let other = (self.representative)(state);
         if other == *state {
@@ -73,7 +75,8 @@ impl<M: Checkable> Symmetry<M> {
     }
 }
 
-/// Matches two lists of `(representative, state)` by representative. Returns the leftover states.
+/// Each list holds `(representative, state)` pairs. A state in `own` cancels one state in `others`
+/// that has the same representative. Returns the states that remain in each list.
 fn unmatched<S: PartialEq>(mut own: Vec<(S, S)>, mut others: Vec<(S, S)>) -> [Vec<S>; 2] {
     own.retain(|(class, _)| {
         let partner = others.iter().position(|(other, _)| other == class);

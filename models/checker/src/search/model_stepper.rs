@@ -18,8 +18,9 @@ pub type Representative<S> = fn(&S) -> S;
 /// Visits every reachable state of `model`, and decides each property. Liveness properties assume
 /// `fairness`.
 ///
-/// The thread count affects only time and memory, unless a limit stops the search or the model
-/// panics. The run that leads to a panic may vary, but its length does not.
+/// The result does not depend on the number of threads, unless a limit stops the search or the
+/// model panics. If the model panics, two searches may report different runs that lead to a panic,
+/// but those runs have the same length.
 ///
 /// The search detects hash collisions by comparing states with `==`. It compares all states of an
 /// `ActorModel`. For other models, it stops comparing if the first 16,384 states have no collision.
@@ -62,8 +63,8 @@ where
         // Use one thread. Otherwise timing would decide which state of a symmetry class is reached
         // first, and the state counts would vary.
         settings.options.threads = 1;
-        // Diagnosing a nondeterministic model needs all successors of a state, but the stepper
-        // omits those that are symmetric to a known state. So turn that diagnosis off.
+        // Turn off the diagnosis of nondeterministic models. It needs all successors of a state,
+        // but symmetry reduction omits a successor that is symmetric to a known state.
         settings.names_nondeterminism = false;
     }
     let identities = &Identities::new(&settings);

@@ -11,8 +11,7 @@ use crate::files::record::{Record, Synonym, refusal};
 
 pub(super) type Source<'a> = Box<dyn Iterator<Item = Result<Record, FileError>> + 'a>;
 
-/// Yields a file's records, splitting `[key value]` pairs if the history has keys. `ahead` holds
-/// the records that inference has peeked at.
+/// Yields a file's records, splitting `[key value]` pairs if the history has keys.
 pub(super) struct Records<'a> {
     source: Source<'a>,
     ahead: VecDeque<Record>,
@@ -68,19 +67,20 @@ impl<'a> Records<'a> {
 
 /// Whether a two-element list is read as `[key value]` or as an ordinary value, and why.
 pub(super) enum Keys {
-    /// Pairs are `[key value]`, because of `--keyed`.
+    /// A two-element list means `[key value]`, because the user passed `--keyed`.
     Given,
-    /// Pairs are ordinary values, because of `--no-keys` or because events have a `key` field.
+    /// A two-element list is an ordinary value, because the user passed `--no-keys` or because
+    /// events have a separate `key` field.
     Ignored,
-    /// Pairs are `[key value]`, as inferred from the shape of the operations.
+    /// A two-element list means `[key value]`, judging by operations such as `read [key nil]`.
     Inferred,
-    /// Pairs are ordinary values, because an operation was invoked without a key.
+    /// A two-element list is an ordinary value, because an operation was invoked without a key.
     Absent {
         /// Whether every written or added value was a pair. `None` until a write or an add occurs.
         writes_pairs: Option<bool>,
     },
-    /// Pairs are ordinary values, because a read of a set returned `[a b c]` instead of
-    /// `[key [a b c]]`. The `u32` is the line number of that read.
+    /// A two-element list is an ordinary value, because a read of a set returned `[a b c]` instead
+    /// of `[key [a b c]]`. The `u32` is the line number of that read.
     Contradicted(u32),
 }
 
@@ -139,8 +139,9 @@ fn guess_keys(records: &mut Records<'_>) -> Result<Keys, FileError> {
             {
                 match event.value {
                     _ if pair.is_some() => return Ok(Keys::Inferred),
-                    // The read's result has no key, so each pair passed to `add` is one element of
-                    // the set. Jepsen's set checkers make the same assumption.
+                    // This read returned a plain list, so the history has no keys. An earlier
+                    // `add [1 2]` therefore added the element `[1 2]`, and did not add 2 under the
+                    // key 1. Jepsen's set checkers make the same assumption.
                     Datum::List(_) if has_adds => return Ok(Keys::Contradicted(place.line)),
                     _ => event.value == Datum::Nil,
                 }

@@ -1,4 +1,7 @@
-//! Converts the result of a subsumption search to verdicts, and replays each witness on the model.
+//! Runs a subsumption search, and converts its result to verdicts.
+//!
+//! Such a search skips a state if a known state can do everything that the skipped state can. Each
+//! example or counterexample is replayed on the model before it is reported.
 
 use quorate_checker::subsumption::Number;
 use quorate_checker::{
@@ -12,23 +15,25 @@ use crate::ids::subsumption::admission::{Declined, Method};
 use crate::ids::subsumption::{self, Mode, Subsumed, probe, replay};
 use crate::ids::{Scratch, stepper};
 
-/// The state limit of the search for a shortest counterexample.
+/// The search for a shortest counterexample gives up after this many states.
 const SHORTEST_STATES_MAX: usize = 200_000;
 
-/// Details of a subsumption search, for the report.
 pub(super) struct Notes {
     pub tuples: usize,
     /// The properties whose counterexamples may not be shortest.
     pub shortened: Vec<&'static str>,
-    /// The possible violations, if a `Mode::Merging` search stopped early. That mode
-    /// over-approximates the reachable states, so these properties may still hold.
+    /// The properties that appeared to be violated when a `Mode::Merging` search stopped early.
+    /// They may still hold, because that mode also visits unreachable states.
     pub suspected: Vec<&'static str>,
     pub liveness: settled::Notes,
 }
 
-/// Checks the properties with [`subsumption::search`]. A merging search may visit unreachable
-/// states, so its counterexamples and examples prove nothing. The callback `inspect` runs after the
-/// safety search, and learns whether it was exhaustive.
+/// Checks the properties with [`subsumption::search`].
+///
+/// With `Mode::Merging`, the search may visit unreachable states, so the counterexamples and
+/// examples that it finds prove nothing.
+///
+/// `inspect` is called after the safety search, with `true` if that search was exhaustive.
 ///
 /// # Errors
 ///
@@ -149,9 +154,9 @@ fn confirmed(
     })
 }
 
-/// Requests a search without subsumption, by returning `Declined`, in two cases:
-/// * No step changes a process, so the properties may hold vacuously.
-/// * Subsumption could not decide some property, and no other property has failed.
+/// Returns `Declined`, which requests a search without subsumption, in two cases:
+/// * No step changes the state of any process, so the properties may hold vacuously.
+/// * A property is still undecided, and no other property has already made the check fail.
 fn refuse_open<M: Model>(
     verdicts: &[Verdict<M>],
     subsumed: &Subsumed<'_>,
@@ -201,7 +206,7 @@ fn use_shortest<'a>(
     shortened
 }
 
-/// Assumes that the liveness properties come last. `crate::settle` ensures this.
+/// The liveness properties must come last in `properties`. `crate::settle` puts them there.
 fn without_liveness<'p, 'a>(
     properties: &'p [Property<IdModel<'a>>],
 ) -> &'p [Property<IdModel<'a>>] {
@@ -228,8 +233,10 @@ pub(super) fn search_instead<'a>(
     exploration
 }
 
-/// Searches without subsumption. If the model uses both partial synchrony and a reduction such as
-/// symmetry, checks only safety, because this search would be unsound for liveness.
+/// Searches without subsumption.
+///
+/// This search is unsound for liveness if the model combines partial synchrony with a reduction
+/// such as symmetry. For such a model, it checks only the safety properties.
 pub(super) fn search_in_full<'a>(
     (model, properties, fairness): Parts<'_, 'a>,
     settings: &Settings<'_>,

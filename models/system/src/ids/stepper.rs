@@ -17,8 +17,10 @@ use super::renumbering::Form;
 use super::state::{Contents, Counters, State, width};
 use super::{Action, Id, IdSystem, Scratch};
 
-/// Visits every state of `model`. `properties` and `fairness` must be prefixes of the corresponding
-/// lists in the `Subject` that `model` wraps.
+/// Visits every state of `model`.
+///
+/// `model` has its own lists of properties and fairness assumptions, and the search evaluates them
+/// by index. So `properties` and `fairness` must be prefixes of those lists.
 pub fn search<'a>(
     model: &IdModel<'a>,
     properties: &[Property<IdModel<'a>>],
@@ -51,17 +53,20 @@ pub fn search<'a>(
     explore_with(model, properties, fairness, settings, &stepper)
 }
 
-/// Generates and checks successor states on one thread. A state is stored as a slice of ids. If
-/// `is_reduced`, the slice holds the state and then its canonical form.
+/// Generates and checks successor states on one thread.
+///
+/// A state is stored as a slice that holds the ids of its interned parts. With a reduction such as
+/// symmetry, the slice is twice as long: the state is followed by its canonical form.
 struct IdStepper<'a> {
     evaluator: PropertyEvaluator<'a>,
-    /// Replaces `evaluator` for the states in which the network has stabilised.
+    /// Checks the invariants after the network has stabilised, in a model that uses `settle`.
+    /// `evaluator` does not check them in those states.
     invariants: Invariants<'a>,
     record_cache: RecordCache<'a>,
     steps: Steps<'a>,
     state_width: usize,
     is_reduced: bool,
-    /// If true, the liveness graph keeps only the steps whose source state has stabilised.
+    /// If true, the liveness check ignores the steps taken before the network stabilises.
     skips_unstable_steps: bool,
     candidates: Vec<Id>,
     /// The length of the prefix of `candidates` that is in use.
@@ -207,7 +212,8 @@ impl<'a> Steps<'a> {
         }
     }
 
-    /// Takes the buffer `self.actions` and fills it with enabled actions. The caller puts it back.
+    /// Lists the enabled actions. To reuse the allocation, the caller should move the result back
+    /// into `self.actions`.
     fn take_actions(&mut self, system: &IdSystem<'_>, state: &[Id]) -> Vec<Action> {
         let mut actions = std::mem::take(&mut self.actions);
         actions.clear();
@@ -221,8 +227,11 @@ impl<'a> Steps<'a> {
         self.classes.recall(action_key(action), compute)
     }
 
-    /// Checks that equivalent states have the same transitions, for a sample of states. This is
-    /// only a fast path: if it returns `false`, the caller must run `Quotient::same_steps`.
+    /// Checks that a state has the same transitions as its canonical form. Only a sample of states
+    /// is checked, and all others pass.
+    ///
+    /// This is a fast path, so `false` means "unknown". The caller must then run the complete
+    /// check, `Quotient::same_steps`.
     fn are_same_in(&mut self, system: &IdSystem<'_>, class: Class<'_>) -> bool {
         if !is_sampled(&Contents(system, class.canonical)) {
             return true;
@@ -247,8 +256,6 @@ impl<'a> Steps<'a> {
         *lowered == *class.canonical && catch_unwind(AssertUnwindSafe(compare)).unwrap_or(false)
     }
 
-    /// Lists the steps from `state`, sorted. Each entry holds the action's fairness class and the
-    /// fingerprint of the canonicalised successor.
     fn all_from(
         &mut self,
         system: &IdSystem<'_>,

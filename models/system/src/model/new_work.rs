@@ -26,9 +26,11 @@ pub struct NewWork<P: Protocol> {
 }
 
 impl<P: Protocol> NewWork<P> {
-    /// Creates a client with no requests yet. `property` names the liveness property that every
-    /// request gets a response. The client retries its current request whenever a process emits an
-    /// output for which `asks_again` returns true.
+    /// Creates a client with no requests yet.
+    ///
+    /// The checker verifies that every request eventually gets a response, and reports the result
+    /// under the name `property`. The client retries its current request whenever a process emits
+    /// an output for which `asks_again` returns true.
     pub fn new(property: &'static str, asks_again: Recognises<P>) -> Self {
         Self {
             property,
@@ -37,9 +39,13 @@ impl<P: Protocol> NewWork<P> {
         }
     }
 
-    /// Appends a request. `choices` maps the running processes to the possible
-    /// `(receiver, request)` pairs. The client waits while there are none. With symmetry, `choices`
-    /// must treat interchangeable processes alike. `is_response` identifies the response.
+    /// Adds a request to the end of the client's sequence.
+    ///
+    /// `choices` is given the running processes, and returns the `(receiver, request)` pairs that
+    /// the client may choose from. If the list is empty, the client waits. With symmetry reduction,
+    /// `choices` must treat interchangeable processes alike.
+    ///
+    /// `is_response` says whether a process's output is the response to this request.
     ///
     /// # Panics
     ///
@@ -86,7 +92,8 @@ impl<P: Protocol> NewWork<P> {
 
 /// The client's progress: twice the number of responses, plus one if a request is outstanding.
 ///
-/// The value is stored inside `SystemState::view`, because a new field would break the public API.
+/// The value is stored with the application's state, in `SystemState::view`, because adding a field
+/// to `SystemState` would break the public API.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, PartialEq)]
 pub(crate) struct Stage(pub u8);
 

@@ -30,7 +30,8 @@ pub struct Session<'a> {
     caches_properties: bool,
     fails_fast: bool,
     is_verbose: bool,
-    /// The index and progress history of the first undecided instance, for the final advice.
+    /// The first search that ended without a verdict: its index among the reports, and its progress
+    /// samples. After all searches, the program uses them to advise the user on what to try next.
     undecided: OnceLock<(usize, Vec<Progress>)>,
 }
 
@@ -51,8 +52,10 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Reports that Ctrl-C interrupted a series of searches. With `--shard`, the JSON report is
-    /// deliberately left unterminated, so that the `merge` command rejects it.
+    /// Reports that Ctrl-C interrupted a series of searches.
+    ///
+    /// The caller should then return without calling `Part::end`. That leaves the JSON report of a
+    /// `--shard` run unterminated, so the `merge` command rejects the incomplete results.
     pub fn interrupted(&self) -> Outcome {
         self.remark(&interrupt::sentence());
         interrupt::outcome()
@@ -71,8 +74,8 @@ impl<'a> Session<'a> {
         Part::begin(self.line, self.matches, work, total)
     }
 
-    /// Records a search's outcome for the Ctrl-C summary. Returns true if the remaining searches
-    /// should be skipped: after Ctrl-C, or if both `is_fatal` and `--fail-fast` are set.
+    /// Returns true if the remaining searches should be skipped. Also counts `outcome`, so that the
+    /// message after Ctrl-C can say how many searches finished and how many failed.
     pub fn stops_after(&self, outcome: Outcome, is_fatal: bool) -> bool {
         interrupt::note(outcome);
         interrupt::is_set() || self.fails_fast && is_fatal

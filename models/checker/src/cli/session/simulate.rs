@@ -89,7 +89,8 @@ impl Session<'_> {
                     Format::Json => json::check(&entry.presentation(), &report, seeds()),
                     Format::Table => printer.simulated(&report, seeds()),
                 }
-                // Walks are never exhaustive, so finding no violation is a success.
+                // Random walks never cover every state, so `NotExhausted` normally counts as a
+                // success. The exception is a simulation that had no property to check.
                 let is_empty = report.properties.is_empty() && report.unchecked.is_empty();
                 Ok(match report.outcome() {
                     Outcome::NotExhausted if is_empty && !arguments::wants_swarm(flags) => {

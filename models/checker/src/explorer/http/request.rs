@@ -14,7 +14,7 @@ const FIELDS_MAX: usize = 100;
 #[derive(Debug, Default)]
 pub struct Request {
     pub method: String,
-    /// The path, which begins with a slash or is the `*` of `OPTIONS`.
+    /// The path. It begins with a slash, except that the request `OPTIONS *` has the path `*`.
     pub path: String,
     /// The query, without the question mark.
     pub query: String,
@@ -58,9 +58,11 @@ impl Request {
         elements.filter(|element| !element.is_empty()).collect()
     }
 
-    /// Reads a request and discards its body. `self.method` is set as soon as the request line is
-    /// read, even if the request is then refused. If the client expects `100 Continue`, that
-    /// response is written to `output`.
+    /// Reads a request and discards its body. Writes `100 Continue` to `output` if the client
+    /// expects that response.
+    ///
+    /// `self.method` is set as soon as the request line is read. The caller needs the method even
+    /// if the request is then refused, because a response to `HEAD` must have no body.
     pub(super) fn read(&mut self, input: &mut dyn BufRead, output: &mut dyn Write) -> Parsed<()> {
         let line = self.read_request_line(input)?;
         let [method, target, version] = line.split(' ').collect::<Vec<_>>()[..] else {
@@ -154,7 +156,7 @@ impl Request {
         }
     }
 
-    /// The length in bytes, or `None` if the body is chunked (RFC 9112, section 6.3).
+    /// The body's length in bytes, or `None` if the body is chunked (RFC 9112, section 6.3).
     fn body_length(&self, is_legacy: bool) -> Parsed<Option<u64>> {
         let has_length = self.header("Content-Length").is_some();
         if self.header("Transfer-Encoding").is_some() {
@@ -227,7 +229,7 @@ fn read_line(input: &mut io::Take<&mut dyn BufRead>, line: &mut Vec<u8>) -> io::
     }
 }
 
-/// Reads header or trailer fields, and the empty line after them (section 5).
+/// Reads header or trailer fields, and the empty line after them (RFC 9112, section 5).
 fn read_fields(input: &mut dyn BufRead) -> Parsed<Vec<(String, String)>> {
     let (mut input, mut line, mut fields) = (input.take(PART_MAX), Vec::new(), Vec::new());
     while read_line(&mut input, &mut line)? {
@@ -238,7 +240,8 @@ fn read_fields(input: &mut dyn BufRead) -> Parsed<Vec<(String, String)>> {
             let why = format!("a request may have at most {FIELDS_MAX} fields");
             return Err(Response::error(431, &why));
         }
-        // The `is_token` check also rejects folded lines and a space before the colon.
+        // A token has no whitespace. So `is_token` also rejects a space before the colon, and an
+        // indented line that continues the previous field (obsolete line folding).
         let line = String::from_utf8_lossy(&line);
         let Some((name, value)) = line.split_once(':').filter(|(name, _)| is_token(name)) else {
             return bad("expected a field such as Name: value");

@@ -22,7 +22,7 @@ pub struct ActorView<M: Model> {
     reader: Reader<M>,
 }
 
-/// Describes parsed states and actions in words. It does not depend on the model's type.
+/// Describes states and actions in words.
 struct Narrator {
     names: Vec<String>,
 }
@@ -63,7 +63,8 @@ impl<M: Checkable> ActorView<M> {
         self.narrator.report(&ReadRun::of(model, run, &self.reader))
     }
 
-    /// The actors' names, indexed by id. Extra entries name message endpoints that are not actors.
+    /// The actors' names, indexed by id. The list may continue past the last actor, because a
+    /// message can be sent from or to an id that belongs to no actor.
     pub fn names(&self) -> &[String] {
         &self.narrator.names
     }
@@ -112,8 +113,8 @@ impl<A: CheckableActor, C: Send + Sync + 'static, H: History + 'static>
     }
 }
 
-/// True for a crash and for a message loss. The test reads the text of `step.action`, which must
-/// not have a time prefix such as "at 5 ms".
+/// True if `step` is a crash or a message loss. This function matches on the text of `step.action`,
+/// so that text must not have a time prefix such as "at 5 ms".
 pub fn is_fault(step: &StepReport) -> bool {
     step.action.starts_with("the network loses ") || step.action.ends_with(" crashes")
 }
@@ -264,7 +265,7 @@ impl Narrator {
         scene.messages.extend(state.in_flight.iter().map(in_flight));
         for (id, actor) in state.actors.iter().enumerate() {
             let fires = |timer: &Text| (id, self.sentence(&Action::Timeout(id, timer.clone())));
-            // If the timers have expiry times, the actor's panel already lists them.
+            // Omit timers that have expiry times. They are already shown with the actor's state.
             let timers = actor.timers.iter().filter(|_| actor.expiries.is_empty());
             scene.timers.extend(timers.map(fires));
         }

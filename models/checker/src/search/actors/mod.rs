@@ -48,7 +48,8 @@ pub use sampling::trial::{Moment, Sampler, Target, Trial, Wait};
 pub use sampling::world::Sampled;
 pub use verdicts::conclusions::{Facts, Measured, Reduced, Settled};
 
-/// The reason why a reduction does not apply. The model needs a search with fewer reductions.
+/// An error that says why a state-space reduction cannot be used on this model. The model must then
+/// be searched with fewer reductions.
 #[derive(Debug)]
 pub struct Declined(pub String);
 

@@ -1,5 +1,8 @@
-//! An *exchange* consists of the deliveries and random choices between two timeouts. It takes no
-//! time, so it is computed once, without clocks.
+//! Searches what can happen between two timeouts, once the network has stabilised.
+//!
+//! After a timeout, actors receive messages and make random choices until neither is left to do.
+//! The state is then *quiescent*. These steps are called an *exchange*. An exchange takes no time,
+//! so its outcomes do not depend on the clocks, and can be cached.
 //!
 //! # Partial-order reduction
 //!
@@ -13,8 +16,9 @@
 //!   step. Those runs cover everything that the other actors can do without A.
 //!
 //! The reduction skips intermediate states, so it never applies to leads-to properties or
-//! invariants. For an eventually-always property, it applies once the goal has been false in this
-//! exchange, because later intermediate states then cannot affect the verdict.
+//! invariants. For an eventually-always property, the search must learn whether the goal is false
+//! in any state of the exchange. After one such state, the remaining intermediate states cannot
+//! affect the verdict, so the reduction applies from there on.
 
 use foldhash::{HashMap, HashSet};
 use itertools::Itertools;
@@ -34,12 +38,15 @@ use crate::search::actors::verdicts::findings::TimedEvent;
 use crate::search::fingerprint::{Fingerprint, fingerprint};
 use crate::search::synchronous::{Mask, each};
 
-/// The id of a stored state. Only the start state and the quiescent states of a search are stored.
+/// The id of a state in `Exchanges::kept`.
 pub type State = u32;
 
-/// An encoded state has three fields after its configuration. These are their offsets: the liveness
-/// property's status, the id of the list of timers started so far, and the messages in flight. The
-/// messages must stay sorted, so that equal states have equal encodings.
+/// A state is encoded as a slice of ids. The first `Configurations::width` ids describe the actors
+/// and the history. These constants are offsets into the rest of the slice:
+///
+/// * `WATCH`: the status of the liveness property being checked.
+/// * `SET`: the id of a list of the timers that have been started so far.
+/// * `NETWORK` onwards: the messages in flight, sorted so that equal states have equal encodings.
 const WATCH: usize = 0;
 const SET: usize = 1;
 const NETWORK: usize = 2;
@@ -76,32 +83,34 @@ impl Unfinished {
     }
 }
 
-/// A bit set of links. Two links may map to the same bit. Such a collision is safe, because it can
-/// only prevent a partial-order reduction.
+/// A bit set of (sender, receiver) pairs. Two pairs may share a bit. That is safe: at worst, the
+/// search misses a chance to apply the partial-order reduction.
 type Links = u64;
 
 fn link(actors: usize, sender: usize, receiver: usize) -> Links {
     1 << ((sender * actors + receiver) % Links::BITS as usize)
 }
 
-/// The combined result of all runs from one state to quiescence.
+/// Summarises all the runs that start in one state and continue until the network is empty.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 struct Summary {
-    /// The links on which at least one run sends a message. Empty when checking safety, because
-    /// only the partial-order reduction reads this field.
+    /// The links on which at least one run sends a message. Only the partial-order reduction needs
+    /// them. A safety check does not use that reduction, and leaves this set empty.
     links: Links,
     /// The runs' final states, as an index into `Exchanges::ends`. `NONE` until one is found.
     ends: u32,
 }
 
-/// A state whose successors are being searched.
+/// A state on the stack of the depth-first search.
 struct Frame {
     state: Fingerprint,
     result: Summary,
-    /// The index of the result for the most recently searched successor.
+    /// The summary of the successor that was searched last, as an index into
+    /// `Exchanges::summaries`.
     last: u32,
-    /// The offsets at which this frame's data begin in the `encoded` and `events` stacks.
+    /// The index in `Exchanges::encoded` at which this frame's state begins.
     encoded: usize,
+    /// The index in `Exchanges::events` at which this frame's enabled events begin.
     events: usize,
     /// The index in `Exchanges::events` of the event being explored.
     taken: usize,
@@ -109,11 +118,12 @@ struct Frame {
 
 #[derive(Default)]
 pub struct Exchanges {
-    /// The interned states. To save memory, each refers to its `Configuration` by id.
+    /// The states in which a search began or ended. To save memory, the actors' states and the
+    /// history are replaced by a single `Configuration` id.
     kept: Lists,
-    /// Interned, sorted lists of quiescent states.
+    /// Sets of states in which runs end. Each set is a sorted list of ids from `kept`.
     pub ends: Lists,
-    /// Maps the fingerprint of a state to the index of its summary.
+    /// Maps the fingerprint of a state to an index into `summaries`.
     memo: Memo,
     summaries: Vec<Summary>,
     numbers: HashMap<Summary, u32>,
@@ -122,7 +132,8 @@ pub struct Exchanges {
     encoded: Vec<Id>,
     /// The stack of enabled events. Within a frame, the events of each actor are adjacent.
     events: Vec<Event>,
-    /// True while the steps of a known run are reconstructed. Time and memory limits are then off.
+    /// True while the steps of a run that the search has already found are being rebuilt. The time
+    /// and memory limits must not interrupt that work.
     pub is_replaying: bool,
     /// The liveness properties that were waiting for their goal in some visited state.
     pub due: Mask,
@@ -177,8 +188,9 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
             sent = sent.wrapping_add(1 << shift(sender(event)));
             received = received.wrapping_add(1 << shift(event.0));
         }
-        // Try the receivers of a broadcast first. Such a receiver rarely has a second sender, so
-        // the partial-order reduction can usually skip the other actors.
+        // The partial-order reduction needs an actor to which no other actor is about to send. The
+        // receiver of a broadcast usually qualifies. So put the actors with exactly one event
+        // first, and among them prefer those whose sender has the most messages to deliver.
         let is_exact = events.len() < first + 16;
         events[first..].sort_by_key(|it| match received >> shift(it.0) & 15 {
             1 if is_exact => (!sent >> shift(sender(it)) & 15, it.0),
@@ -188,13 +200,13 @@ fn list_events(all: &Configurations, encoded: &[Id], events: &mut Vec<Event>) {
 }
 
 impl Exchanges {
-    /// Returns a state's `Configuration` and the status of the liveness property being checked.
     pub fn standing(&self, state: State) -> (Configuration, Status) {
         let encoded = self.kept.get(state);
         (encoded[0], Watch::unpack(encoded[1 + WATCH]).status)
     }
 
-    /// The timers that were set on the path to a state, as an index into `Configurations::lists`.
+    /// The timers that the actors started on their way to `state`. The result is the id of a list
+    /// in `Configurations::lists`.
     pub fn set(&self, state: State) -> u32 {
         self.kept.get(state)[1 + SET]
     }
@@ -210,8 +222,8 @@ impl Exchanges {
         self.kept.intern(&short)
     }
 
-    /// Updates `before`, a liveness property's status, for a step to `configuration`. Adds the
-    /// property to `self.due` if the property is now waiting for its goal.
+    /// Returns the status of a liveness property after a step. `before` is the status before the
+    /// step, and `configuration` identifies the actors' states after the step.
     pub fn watched(
         &mut self,
         all: &Configurations,
@@ -251,8 +263,10 @@ impl Exchanges {
         }
     }
 
-    /// Applies `event` to the state `encoded`. Returns the links on which the step sends, and
-    /// the step properties that it newly violates. A client's request need not be in the network.
+    /// Applies `event` to the state `encoded`. Returns the links on which the actor sends messages,
+    /// and the properties that this step is the first to violate.
+    ///
+    /// `event` may deliver a message that is not in flight. That is how client requests arrive.
     #[inline]
     fn step(
         &mut self,
@@ -299,7 +313,8 @@ impl Exchanges {
             .collect()
     }
 
-    /// Returns the cached summary of a state, or else pushes a frame to search the state.
+    /// If the result for the state `encoded` is cached, returns its index in `self.summaries`.
+    /// Otherwise pushes the state onto the search stack, and returns `None`.
     #[inline]
     fn enter(
         &mut self,
@@ -376,7 +391,9 @@ impl Exchanges {
         frame.last
     }
 
-    /// Merges a successor's summary into the top frame, and applies the partial-order reduction.
+    /// Adds the result of one successor, `self.summaries[number]`, to the result of the state on
+    /// top of the stack. If the partial-order reduction applies to the actor that took the step,
+    /// discards the remaining events of all other actors.
     #[inline]
     fn merge(&mut self, all: &Configurations, number: u32) {
         let frame = self.frames.last_mut().expect("a state is active");
@@ -444,9 +461,11 @@ impl Exchanges {
         })
     }
 
-    /// Returns the quiescent states that can follow `causes`, as an index into `self.ends`. The
-    /// causes are one timeout, a client's requests, or nothing. Requests arrive in every order, and
-    /// the network drains after each one.
+    /// Applies the events `causes` to the state `from`, and delivers messages until the network is
+    /// empty. Returns the possible final states, as an index into `self.ends`.
+    ///
+    /// `causes` may be empty, or hold one timeout, or hold a client's requests. The search tries
+    /// the requests in every order, and empties the network after each request.
     pub fn ends_after(
         &mut self,
         context: &mut Context<'_>,
@@ -474,8 +493,9 @@ impl Exchanges {
 
     /// Delivers the client's requests (`causes`) in every order, collecting states in `seen`.
     ///
-    /// `unused` holds the undelivered requests. `needed` is the subset that must still be
-    /// delivered. A request becomes optional once it could have arrived with no effect.
+    /// `unused` holds the undelivered requests, and `needed` holds those that must be delivered
+    /// before the run may end. If a request would have no effect in `state`, it may already have
+    /// arrived unnoticed. It is therefore removed from `needed`, but can still arrive later.
     fn orders(
         &mut self,
         context: &mut Context<'_>,
@@ -516,8 +536,10 @@ impl Exchanges {
         ends.is_ok_and(|it| self.ends.get(it).contains(&end))
     }
 
-    /// Rebuilds the steps from `from` to `end`, a quiescent state that can follow `causes`. Only
-    /// the causes are timed steps. They get a delay of zero.
+    /// Rebuilds the steps of a run from the state `from` to the state `end`. `end` must be among
+    /// the states that `ends_after` returns for the same `from` and `causes`.
+    ///
+    /// In the result, the events from `causes` have the delay `Some(0)`. All others have `None`.
     pub fn path_between(
         &mut self,
         context: &mut Context<'_>,
